@@ -344,6 +344,31 @@ spec:
                 description: >-
                   True if the image is lost, and the Nodes of all absentNodes are deleted. No copy can come back then.
                 type: boolean
+              admission:
+                description: >-
+                  Check of the name and the digest. An image that every RegistryMirror has allowed is admitted: it then resolves in every pool
+                  that mirrors its registry, and keeps its copies, whatever prefixes and maxSize become. Unset until one RegistryMirror allows
+                  it.
+                type: object
+                properties:
+                  image:
+                    description: "Name that was checked."
+                    type: string
+                    maxLength: 255
+                  digest:
+                    description: "Digest that was checked."
+                    type: string
+                    maxLength: 71
+                  refusedBy:
+                    description: >-
+                      RegistryMirrors that have not allowed the name since the image was stored, also deleted ones. Without any, the image is
+                      admitted. At most 64.
+                    type: array
+                    maxItems: 64
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 253
               uploadNode:
                 description: "Node whose agent accepts the upload."
                 type: string

@@ -21,12 +21,11 @@ public sealed record LoadForecast(int Names, long Bytes, IReadOnlyList<RegistryM
         ArgumentNullException.ThrowIfNull(loading);
         var mirroring = mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
             .Select(mirror => (Mirror: mirror, Prefixes: AllowedPrefixes.Of(mirror.Spec.LoadedImages))).ToList();
-        var remaining = existing.Select(image => image.Spec).Where(spec => !loading.ContainsKey(spec.Image)).ToList();
-        var counted = remaining.Where(spec => LoadedImageNames.IsValid(spec.Image)
-            && mirroring.Exists(mirror => mirror.Prefixes.Allow(LoadedImageNames.RepositoryOf(spec.Image))));
+        var remaining = existing.Where(image => !loading.ContainsKey(image.Spec.Image)).ToList();
+        var counted = remaining.Where(image => image.IsAdmitted() || IsAllowed(image.Spec.Image));
 
         var ledger = new BlobLedger();
-        foreach (var content in counted.Select(spec => spec.Content).OfType<LoadedContent>().Concat(loading.Values))
+        foreach (var content in counted.Select(image => image.Spec.Content).OfType<LoadedContent>().Concat(loading.Values))
         {
             ledger.Add(content);
         }
@@ -35,5 +34,8 @@ public sealed record LoadForecast(int Names, long Bytes, IReadOnlyList<RegistryM
         var tooSmall = mirroring.Where(mirror => repositories.Exists(mirror.Prefixes.Allow)).Select(mirror => mirror.Mirror)
             .Where(mirror => ledger.Bytes > mirror.Spec.LoadedImages.ParseMaxSize());
         return new LoadForecast(remaining.Count + loading.Count, ledger.Bytes, [.. tooSmall]);
+
+        bool IsAllowed(string name) =>
+            LoadedImageNames.IsValid(name) && mirroring.Exists(mirror => mirror.Prefixes.Allow(LoadedImageNames.RepositoryOf(name)));
     }
 }

@@ -43,6 +43,9 @@ public sealed record LoadedImage : ApiObject
     /// <summary>Returns the value of <see cref="LoadedAtAnnotation"/>.</summary>
     public static string FormatLoadedAt(DateTimeOffset time) => string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:s}Z");
 
+    /// <inheritdoc cref="LoadedAdmission.Admits"/>
+    public bool IsAdmitted() => Status?.Admission?.Admits(Spec) == true;
+
     /// <summary>Returns the object for a name, without content.</summary>
     public static LoadedImage Of(string image) =>
         new() { Metadata = new ObjectMeta { Name = LoadedImageNames.ObjectNameOf(image) }, Spec = new LoadedImageSpec { Image = image } };

@@ -47,6 +47,12 @@ public sealed record LoadedImageStatus
     /// <summary>True if the image is lost, and the Nodes of all absentNodes are deleted. No copy can come back then.</summary>
     public bool HoldersDeleted { get; init; }
 
+    /// <summary>
+    /// Check of the name and the digest. An image that every RegistryMirror has allowed is admitted: it then resolves in every pool that
+    /// mirrors its registry, and keeps its copies, whatever prefixes and maxSize become. Unset until one RegistryMirror allows it.
+    /// </summary>
+    public LoadedAdmission? Admission { get; init; }
+
     /// <summary>Node whose agent accepts the upload.</summary>
     [Length(253)]
     public string UploadNode { get; init => field = Bounded.Text(value, 253); } = "";

@@ -16,7 +16,8 @@ public sealed record LoadedImagesSpec
 
     /// <summary>
     /// Registries and repositories whose names may be loaded, such as registry.example/team. Whoever may write LoadedImages can replace
-    /// these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 1000.
+    /// these images on every node. An empty list allows none. An image that all RegistryMirrors have allowed stays until it is unloaded.
+    /// Defaults to local.peili.invalid. At most 1000.
     /// </summary>
     [Items(MaxPrefixes)]
     [Length(255)]
@@ -24,15 +25,17 @@ public sealed record LoadedImagesSpec
     public IReadOnlyList<string> Prefixes { get; init => field = value ?? s_defaultPrefixes; } = s_defaultPrefixes;
 
     /// <summary>
-    /// Maximum size of all loaded images together. Each distinct blob counts once, whatever its images and copies. Defaults to 20Gi.
+    /// Maximum size of all loaded images together, which each load is checked against. Each distinct blob counts once, whatever its
+    /// images and copies. Defaults to 20Gi.
     /// </summary>
     [Length(32)]
     [Pattern(Patterns.Quantity, Patterns.QuantityMessage)]
     public string MaxSize { get; init => field = value ?? DefaultMaxSize; } = DefaultMaxSize;
 
     /// <summary>
-    /// Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its pods
-    /// and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+    /// Maximum time that a drain, or the release of a node that leaves all pools, waits while the node has the last copy of a loaded
+    /// image. 0s turns the wait off, and removes its pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults
+    /// to 30m.
     /// </summary>
     [Length(16, Min = 1)]
     [Pattern(Patterns.Duration, Patterns.DurationMessage)]

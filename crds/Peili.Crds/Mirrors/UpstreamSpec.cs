@@ -36,8 +36,9 @@ public sealed record UpstreamSpec
     public IReadOnlyList<string> NodeCredentials { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// Registries and repositories that see a GET of the manifest for each pull that nodes serve, for retention by last pull, audit logs
-    /// and download counts. Docker Hub counts these requests against its limit. At most 32, each of at most 260 characters.
+    /// Registries and repositories that see a GET of the manifest for each pull that nodes serve, for audit logs and download counts.
+    /// Other registries see one in six hours, and Docker Hub none, because it counts them against its limit. At most 32, each of at most
+    /// 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(260, Min = 1)]

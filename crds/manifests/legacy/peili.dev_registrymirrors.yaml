@@ -194,8 +194,9 @@ spec:
                         ^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*$
                   reportPulls:
                     description: >-
-                      Registries and repositories that see a GET of the manifest for each pull that nodes serve, for retention by last pull, audit
-                      logs and download counts. Docker Hub counts these requests against its limit. At most 32, each of at most 260 characters.
+                      Registries and repositories that see a GET of the manifest for each pull that nodes serve, for audit logs and download counts.
+                      Other registries see one in six hours, and Docker Hub none, because it counts them against its limit. At most 32, each of
+                      at most 260 characters.
                     type: array
                     maxItems: 32
                     x-kubernetes-list-type: set
@@ -765,7 +766,8 @@ spec:
                   prefixes:
                     description: >-
                       Registries and repositories whose names may be loaded, such as registry.example/team. Whoever may write LoadedImages can
-                      replace these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 1000.
+                      replace these images on every node. An empty list allows none. An image that all RegistryMirrors have allowed stays until
+                      it is unloaded. Defaults to local.peili.invalid. At most 1000.
                     type: array
                     maxItems: 1000
                     x-kubernetes-list-type: atomic
@@ -778,16 +780,17 @@ spec:
                     - local.peili.invalid
                   maxSize:
                     description: >-
-                      Maximum size of all loaded images together. Each distinct blob counts once, whatever its images and copies. Defaults to
-                      20Gi.
+                      Maximum size of all loaded images together, which each load is checked against. Each distinct blob counts once, whatever
+                      its images and copies. Defaults to 20Gi.
                     type: string
                     maxLength: 32
                     pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
                     default: "20Gi"
                   drainTimeout:
                     description: >-
-                      Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its
-                      pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+                      Maximum time that a drain, or the release of a node that leaves all pools, waits while the node has the last copy of a loaded
+                      image. 0s turns the wait off, and removes its pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults
+                      to 30m.
                     type: string
                     minLength: 1
                     maxLength: 16

@@ -55,10 +55,12 @@ internal static class EventReasons
     /// <remarks>The message has the cause. See <see href="../troubleshooting.md#images-cannot-be-copied">the limits</see>.</remarks>
     public const string DeliveryFailed = nameof(DeliveryFailed);
 
-    /// <summary>On a Node: it has the last copy of a loaded image, so <see href="../air-gap.md#drains">a drain waits</see>.</summary>
+    /// <summary>
+    /// On a Node: it has the last copy of a loaded image, so <see href="../air-gap.md#drains">its drain or its release waits</see>.
+    /// </summary>
     public const string DrainWaits = nameof(DrainWaits);
 
-    /// <summary>On a Node: a drain no longer waits, although the node has the last copy of a loaded image.</summary>
+    /// <summary>On a Node: its drain or its release no longer waits, although it has the last copy of a loaded image.</summary>
     /// <remarks>Keep the node until <c>kubectl peili images</c> shows another copy, or save the image.</remarks>
     public const string DrainTimedOut = nameof(DrainTimedOut);
 

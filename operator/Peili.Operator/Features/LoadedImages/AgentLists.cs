@@ -10,26 +10,26 @@ internal sealed class AgentLists(IReadOnlyList<PlannedImage> images)
     public Dictionary<string, AgentList> Build(IEnumerable<LoadNode> nodes, IEnumerable<LoadNode> involved)
     {
         var storing = involved.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
-        var shared = new Dictionary<LoadedImagesSpec, AgentList>();
+        var shared = new Dictionary<RegistryMirrorSpec, AgentList>(ReferenceEqualityComparer.Instance);
         return nodes.ToDictionary(
             node => node.Name, node => storing.Contains(node.Name) ? Create(node) : Share(node), StringComparer.Ordinal);
 
         AgentList Share(LoadNode node)
         {
-            if (!shared.TryGetValue(node.Limits, out var list))
+            if (!shared.TryGetValue(node.Pool, out var list))
             {
                 list = Create(node);
-                shared[node.Limits] = list;
+                shared[node.Pool] = list;
             }
 
             return list;
         }
     }
 
-    private static ListEntry? ContentEntryOf(PlannedImage image, LoadNode node, AllowedPrefixes prefixes)
+    private static ListEntry? ContentEntryOf(PlannedImage image, LoadNode node)
     {
         var parsed = image.Parsed!;
-        var resolves = image.IsAllowed && prefixes.Allow(parsed.Repository);
+        var resolves = image.IsAllowed && image.BelongsTo(node.Pool);
         if (image.Keepers.Contains(node, ReferenceEqualityComparer.Instance))
         {
             return resolves ? parsed.NameAndCopyEntry : parsed.CopyEntry;
@@ -42,10 +42,9 @@ internal sealed class AgentLists(IReadOnlyList<PlannedImage> images)
 
     private IEnumerable<ListEntry> EntriesOf(LoadNode node)
     {
-        var prefixes = AllowedPrefixes.Of(node.Limits);
         foreach (var image in images)
         {
-            if (ContentEntryOf(image, node, prefixes) is { } entry)
+            if (ContentEntryOf(image, node) is { } entry)
             {
                 yield return entry;
             }

@@ -10,7 +10,7 @@ namespace Peili.Operator.Features.LoadedImages;
 /// Detects the changes of a LoadedImage, a node or its agent's report that need a new <see cref="LoadPlan"/>. Most do not: kubelets and
 /// agents keep reporting, and a plan reads all nodes. The free space only orders the candidates for a new copy, so it needs none.
 /// </summary>
-internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
+internal sealed class LoadInputs(ClusterCache cache, AgentReports reports, PoolExits exits)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, NodeInputs> _nodes = new(StringComparer.Ordinal);
@@ -63,7 +63,7 @@ internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
             Flavor = node.Flavor,
             Platform = node.Platform,
             Zone = node.Zone,
-            IsLeaving = node.IsLeaving,
+            IsLeaving = node.IsLeaving || exits.Includes(node),
             IsReachable = report?.IsReachable == true,
             IsReady = reply is not null && LoadNode.CanStore(reply),
             IsMirroring = reply is not null && MirrorNodes.IsMirroring(reply),

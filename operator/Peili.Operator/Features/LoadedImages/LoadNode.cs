@@ -8,10 +8,10 @@ namespace Peili.Operator.Features.LoadedImages;
 
 /// <summary>A mirroring node whose agent can load images.</summary>
 /// <param name="Node">The node.</param>
-/// <param name="Limits">Those of its RegistryMirror.</param>
+/// <param name="Pool">The spec of its RegistryMirror.</param>
 /// <param name="Status">The agent's last report.</param>
 /// <param name="Silence">For how long the agent has not responded; null if it does.</param>
-internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatus Status, TimeSpan? Silence = null)
+internal sealed record LoadNode(Node Node, RegistryMirrorSpec Pool, LoadingStatus Status, TimeSpan? Silence = null)
 {
     /// <summary>An agent that restarts is back within this time. No registry can replace a copy, so the wait is short.</summary>
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(30);
@@ -30,8 +30,11 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
     /// <summary>False if the agent responds, but cannot store images; see <see cref="CanStore"/>.</summary>
     public bool IsReady { get; init; } = true;
 
+    /// <summary>True if it is one of the <see cref="PoolExits"/>.</summary>
+    public bool LeavesPools { get; init; }
+
     /// <summary>True if its copies need no replacement.</summary>
-    public bool Stays => !Node.IsLeaving && !(Silence >= s_grace);
+    public bool Stays => !Node.IsLeaving && !LeavesPools && !(Silence >= s_grace);
 
     /// <summary>The time until the copies of a silent node are replaced; null if it responds, or that time is over.</summary>
     public TimeSpan? RemainingGrace => Silence < s_grace ? s_grace - Silence : null;
@@ -46,10 +49,10 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
 
     public bool IsCopying(string digest) => IsReachable && IsReady && CopyOf(digest) is null or { State: CopyState.Copying };
 
-    /// <summary>Returns true if it could store an image of this name now.</summary>
-    public bool Accepts(ParsedImage image) => IsReachable && IsReady && image.IsAllowedBy(Limits);
+    /// <summary>Returns true if it could accept an upload of this name now.</summary>
+    public bool Accepts(ParsedImage image) => IsReachable && IsReady && image.IsAllowedBy(Pool.LoadedImages);
 
-    public bool CanTake(ParsedImage image, ParsedContent content) => Accepts(image) && content.RunsOn(Platform);
+    public bool CanTake(ParsedContent content) => IsReachable && IsReady && content.RunsOn(Platform);
 
     /// <summary>Nodes with a lower number get a new copy first.</summary>
     public int PriorityFor(LoadedContent content) => (Status.HasRoom && Status.Room < content.Size ? 2 : 0) + (Status.CannotPin ? 1 : 0);

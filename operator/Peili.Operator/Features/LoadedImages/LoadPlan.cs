@@ -11,8 +11,8 @@ internal sealed class LoadPlan
     private readonly Dictionary<string, PlannedImage> _byObjectName;
     private readonly BlobLedger _ledger = new();
 
-    /// <summary>The first admitted name of each digest, with its content.</summary>
-    private readonly Dictionary<string, (string Name, LoadedContent Content)> _admitted = new(StringComparer.Ordinal);
+    /// <summary>The first allowed name of each digest, with its content.</summary>
+    private readonly Dictionary<string, (string Name, LoadedContent Content)> _allowed = new(StringComparer.Ordinal);
 
     private readonly Dictionary<string, AgentList> _lists;
 
@@ -25,11 +25,14 @@ internal sealed class LoadPlan
         _nodes = nodes.ToDictionary(node => node.Name, StringComparer.Ordinal);
         _admission = admission;
 
-        // Stored images keep their share of the limits against first uploads, and older ones against newer ones.
+        var planned = images.Select(image => new PlannedImage(image, last?.Find(image))).ToList();
+        AdmitFormerImages(planned);
+
+        // Admitted images keep their share of the limits against others, stored ones against first uploads, and older against newer ones.
         Images =
         [
-            .. images.OrderBy(image => image.Spec.Content is null).ThenBy(image => image.Metadata.CreationTimestamp)
-                .ThenBy(image => image.Key.Name, StringComparer.Ordinal).Select(image => new PlannedImage(image, last?.Find(image))),
+            .. planned.OrderBy(image => !image.IsAdmitted).ThenBy(image => image.Image.Spec.Content is null)
+                .ThenBy(image => image.Image.Metadata.CreationTimestamp).ThenBy(image => image.Image.Key.Name, StringComparer.Ordinal),
         ];
         _byObjectName = Images.ToDictionary(image => image.Image.Key.Name, StringComparer.Ordinal);
         Admit();
@@ -48,6 +51,17 @@ internal sealed class LoadPlan
 
     /// <summary>Returns the list for a node's agent.</summary>
     public AgentList ListFor(LoadNode node) => _lists[node.Name];
+
+    /// <summary>An admitted tag that moves leaves its image as a name by digest, which no later pool or prefix may withdraw.</summary>
+    private static void AdmitFormerImages(List<PlannedImage> images)
+    {
+        var admitted = images.Where(image => image is { Parsed: not null, LastAdmission.RefusedBy.Count: 0 })
+            .Select(image => $"{image.Parsed!.Repository}@{image.LastAdmission!.Digest}").ToHashSet(StringComparer.Ordinal);
+        foreach (var image in images.Where(image => image.Parsed?.Content is not null && admitted.Contains(image.Name)))
+        {
+            image.Admission = new LoadedAdmission { Image = image.Name, Digest = image.Parsed!.Content!.Digest };
+        }
+    }
 
     private void Admit()
     {
@@ -68,14 +82,28 @@ internal sealed class LoadPlan
 
             listed++;
             image.IsListed = true;
-            image.Refusal = _admission.CheckName(parsed);
+            image.Refusal = _admission.CheckName(parsed, image.IsAdmitted);
             image.IsAllowed = image.Refusal is null;
             if (image.IsAllowed && parsed.Content?.Spec is { } content)
             {
                 _ledger.Add(content);
-                _admitted.TryAdd(content.Digest, (image.Name, content));
-                image.Refusal = _admission.CheckBudget(parsed, _ledger.Bytes);
+                _allowed.TryAdd(content.Digest, (image.Name, content));
+                CheckUnlessAdmitted(image);
             }
+        }
+    }
+
+    private void CheckUnlessAdmitted(PlannedImage image)
+    {
+        if (image.IsAdmitted)
+        {
+            return;
+        }
+
+        image.Refusal = _admission.CheckBudget(image.Parsed!, _ledger.Bytes);
+        if (image.Refusal is null)
+        {
+            image.Admission = _admission.Review(image);
         }
     }
 
@@ -94,7 +122,8 @@ internal sealed class LoadPlan
             var involved = reporters[names.Key].Concat(chosen).Concat(uploaded).Distinct(StringComparer.Ordinal)
                 .Select(name => _nodes.GetValueOrDefault(name)).OfType<LoadNode>();
             var content = names.First().Parsed!.Content!;
-            var candidates = _nodes.Values.Where(node => names.Any(image => image.Refusal is null && node.CanTake(image.Parsed!, content)));
+            var candidates = _nodes.Values
+                .Where(node => node.CanTake(content) && names.Any(image => image.Refusal is null && image.BelongsTo(node.Pool)));
 
             // The nodes of a name's last version have its unchanged layers.
             var former = names.SelectMany(image => image.Image.Status?.Nodes ?? []);
@@ -122,13 +151,15 @@ internal sealed class LoadPlan
                 continue;
             }
 
-            image.UploadRefusal = CheckPlatforms(upload.Spec) ?? ReserveBudget(image.Parsed, upload.Spec);
+            // The admission of the name's content does not extend to an upload.
+            image.UploadRefusal = _admission.CheckName(image.Parsed, isAdmitted: false)
+                ?? CheckPlatforms(upload.Spec) ?? ReserveBudget(image.Parsed, upload.Spec);
             if (image.UploadRefusal is not null)
             {
                 continue;
             }
 
-            _admitted.TryAdd(upload.Digest, (image.Name, upload.Spec));
+            _allowed.TryAdd(upload.Digest, (image.Name, upload.Spec));
             image.UploadNode = FindUploadNode(image, last) ?? ChooseUploadNode(image, upload);
             if (image.UploadNode is null)
             {
@@ -143,7 +174,7 @@ internal sealed class LoadPlan
     /// </summary>
     private LoadRefusal? CheckPlatforms(LoadedContent content)
     {
-        if (!_admitted.TryGetValue(content.Digest, out var other)
+        if (!_allowed.TryGetValue(content.Digest, out var other)
             || (content.Manifests.ToHashSet(StringComparer.Ordinal).IsSupersetOf(other.Content.Manifests)
                 && content.Platforms.ToHashSet(StringComparer.Ordinal).IsSubsetOf(other.Content.Platforms)))
         {
@@ -192,7 +223,7 @@ internal sealed class LoadPlan
     private LoadNode? ChooseUploadNode(PlannedImage image, ParsedContent upload)
     {
         // A node with this image or its last version need not fetch the unchanged layers.
-        var candidates = _nodes.Values.Where(node => node.CanTake(image.Parsed!, upload));
+        var candidates = _nodes.Values.Where(node => node.Accepts(image.Parsed!) && node.CanTake(upload));
         return CopyPlan.Spread(upload.Spec, [], candidates, PriorityOf).FirstOrDefault();
 
         int PriorityOf(LoadNode node)

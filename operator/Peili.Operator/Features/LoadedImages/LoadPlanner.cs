@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
@@ -17,6 +18,7 @@ internal sealed class LoadPlanner(
     AgentReports reports,
     AgentAddresses addresses,
     NodeAssignments assignments,
+    PoolExits exits,
     LoadRequests requests,
     AbsentHolders absentHolders,
     TimeProvider time)
@@ -31,13 +33,11 @@ internal sealed class LoadPlanner(
     /// <summary>Makes a new plan and sends it. Returns the time after which it expires without any change; null if it does not.</summary>
     public async Task<TimeSpan?> PlanAsync(IReadOnlyList<LoadedImage> images, CancellationToken cancellationToken)
     {
-        var mirrors = cache.Mirrors.Items.Values
-            .Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
+        var remaining = cache.Mirrors.Items.Values.Where(mirror => mirror.Metadata.DeletionTimestamp is null).ToList();
+        var mirrors = remaining.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)
             .ToDictionary(mirror => mirror.Key.Name, mirror => new MirrorNodes(mirror), StringComparer.Ordinal);
         var nodes = ObserveNodes(mirrors);
-        var admission = new LoadAdmission(
-            [.. mirrors.Values.Select(mirror => mirror.Spec.LoadedImages)],
-            images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
+        var admission = new LoadAdmission(remaining, images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
         var plan = new LoadPlan(images, nodes, admission, _plan);
         await requests.SendAsync(plan, nodes, cancellationToken);
         foreach (var node in nodes.Select(node => node.Node).Where(node => requests.ErrorOf(node.Name) is not null))
@@ -79,20 +79,24 @@ internal sealed class LoadPlanner(
     private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors)
     {
         var now = time.GetUtcNow();
+        var leaving = exits.List();
         var nodes = new List<LoadNode>();
         foreach (var node in cache.Nodes.Items.Values.Where(addresses.HasAgent))
         {
-            if (FindMirror(node, mirrors) is not { } mirror)
-            {
-                continue;
-            }
-
+            var mirror = FindMirror(node, mirrors);
             var report = reports.Of(node.Name);
-            mirror.Add(node, report, now);
-            if (report?.Reply is { Loading: { } status, Released: false } reply)
+            mirror?.Add(node, report, now);
+
+            // The node of a deleted RegistryMirror stays until the other pools have its copies.
+            var own = mirrors.Count > 0 ? cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!)) : null;
+            if ((mirror?.Spec ?? own?.Spec) is { Mode: MirrorMode.Mirror } pool
+                && report?.Reply is { Loading: { } status, Released: false } reply)
             {
-                var silence = now - report.UnreachableSince;
-                nodes.Add(new LoadNode(node, mirror.Spec.LoadedImages, status, silence) { IsReady = LoadNode.CanStore(reply) });
+                nodes.Add(new LoadNode(node, pool, status, now - report.UnreachableSince)
+                {
+                    IsReady = LoadNode.CanStore(reply),
+                    LeavesPools = leaving.Contains(node.Name),
+                });
             }
         }
 

@@ -42,6 +42,7 @@ internal static class LoadStatusReport
             Nodes = [.. holders.Select(node => node.Name).Order(StringComparer.Ordinal)],
             UploadNode = planned.UploadNode?.Name ?? "",
             DownloadToken = planned.DownloadToken,
+            Admission = planned.Admission,
         };
 
         Condition Dated(Condition condition) => (condition with { ObservedGeneration = image.Metadata.Generation })
@@ -53,11 +54,16 @@ internal static class LoadStatusReport
         && stored.ObservedGeneration == wanted.ObservedGeneration && stored.Copies == wanted.Copies
         && stored.UploadNode == wanted.UploadNode && stored.Nodes.SequenceEqual(wanted.Nodes, StringComparer.Ordinal)
         && stored.HoldersDeleted == wanted.HoldersDeleted && stored.AbsentNodes.SequenceEqual(wanted.AbsentNodes, StringComparer.Ordinal)
-        && stored.DownloadToken == wanted.DownloadToken && stored.Conditions.SequenceEqual(wanted.Conditions);
+        && stored.DownloadToken == wanted.DownloadToken && stored.Conditions.SequenceEqual(wanted.Conditions)
+        && AreSame(stored.Admission, wanted.Admission);
 
     /// <summary>Returns true if a status calls this generation of an image lost.</summary>
     public static bool SaysLost(LoadedImageStatus? status, long? generation) =>
         status?.ObservedGeneration == generation && status?.Find(LoadedImageStatus.Ready)?.Message == LostMessage;
+
+    private static bool AreSame(LoadedAdmission? stored, LoadedAdmission? wanted) =>
+        stored?.Image == wanted?.Image && stored?.Digest == wanted?.Digest
+        && (stored?.RefusedBy ?? []).SequenceEqual(wanted?.RefusedBy ?? [], StringComparer.Ordinal);
 
     private static Condition Ready(PlannedImage planned, List<LoadNode> holders)
     {

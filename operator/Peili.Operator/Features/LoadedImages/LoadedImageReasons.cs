@@ -53,7 +53,7 @@ internal static class LoadedImageReasons
     /// <remarks>Delete the object, and use <c>kubectl peili load</c>.</remarks>
     public const string InvalidImage = nameof(InvalidImage);
 
-    /// <summary>No RegistryMirror allows the name. Agents do not resolve it, but existing copies stay.</summary>
+    /// <summary>No RegistryMirror allows the name, and the image is not admitted. Agents do not resolve it, but its copies stay.</summary>
     /// <remarks>Add a prefix to <c>spec.loadedImages.prefixes</c>, or unload the image.</remarks>
     public const string NameNotAllowed = nameof(NameNotAllowed);
 
@@ -61,7 +61,9 @@ internal static class LoadedImageReasons
     /// <remarks>Use another name.</remarks>
     public const string NameReserved = nameof(NameReserved);
 
-    /// <summary>The loaded images exceed <c>spec.loadedImages.maxSize</c>, or 2,000 names. This one gets no new copies.</summary>
+    /// <summary>
+    /// The loaded images exceed <c>spec.loadedImages.maxSize</c>, or 2,000 names. This one is not admitted, and gets no new copies.
+    /// </summary>
     /// <remarks>Unload images, or raise the size.</remarks>
     public const string OverBudget = nameof(OverBudget);
 

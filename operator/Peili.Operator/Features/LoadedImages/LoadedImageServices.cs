@@ -2,6 +2,7 @@ using Peili.Hosting;
 using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Features.LoadedImages.Drains;
 using Peili.Operator.Mirror.Budget;
+using Peili.Operator.Mirror.Nodes;
 
 namespace Peili.Operator.Features.LoadedImages;
 
@@ -12,6 +13,7 @@ internal static class LoadedImageServices
     {
         services.AddSingleton<LoadRequests>();
         services.AddSingleton<AbandonedUploads>();
+        services.AddSingleton<PoolExits>();
         services.AddSingleton<LoadInputs>();
         services.AddSingleton<AbsentHolders>();
         services.AddSingleton<LoadPlanner>();
@@ -21,6 +23,7 @@ internal static class LoadedImageServices
         services.AddSingleton<GuardBudgets>();
         services.AddSingleton<DrainEvents>();
         services.AddSingleton<IEvictionGate, GuardGate>();
+        services.AddSingleton<IReleaseGate, LastCopyGate>();
         services.AddController<DrainController, DrainWatches>("drain", workers: 1);
     }
 }

@@ -70,14 +70,14 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
     /// <param name="image">The name.</param>
     /// <param name="content">Its content.</param>
     /// <param name="wasConfirmed">True if all nodes had this version before. A node that starts then has no other, and is left out.</param>
-    public Shortfall? FindShortfall(ParsedImage image, ParsedContent content, bool wasConfirmed)
+    public Shortfall? FindShortfall(PlannedImage image, ParsedContent content, bool wasConfirmed)
     {
-        if (Count == 0 || !image.IsAllowedBy(Spec.LoadedImages))
+        if (Count == 0 || !image.BelongsTo(Spec))
         {
             return null;
         }
 
-        if (MirrorScope.FindRemedy(Spec, image.Reference, content.Digest) is { } remedy)
+        if (MirrorScope.FindRemedy(Spec, image.Parsed!.Reference, content.Digest) is { } remedy)
         {
             return new Shortfall(LoadedImageReasons.NameExcluded, $"The RegistryMirror {mirror.Key.Name} does not mirror the name", remedy);
         }

@@ -16,6 +16,10 @@ internal sealed class PlannedImage
     {
         Image = image;
         DownloadToken = DownloadTokens.Choose(image, last);
+
+        // The status may not show the last plan's check yet.
+        LastAdmission = last is not null && last.Image.Metadata.Uid == image.Metadata.Uid ? last.Admission : image.Status?.Admission;
+        Admission = LastAdmission?.IsAbout(image.Spec) == true ? LastAdmission : null;
         if (last?.HasSpecOf(image) == true)
         {
             Invalidity = last.Invalidity;
@@ -47,6 +51,14 @@ internal sealed class PlannedImage
     /// <summary>An error in its spec; null if there is none.</summary>
     public LoadRefusal? Invalidity { get; }
 
+    /// <summary>The check before this plan, which may be that of another digest.</summary>
+    public LoadedAdmission? LastAdmission { get; }
+
+    /// <summary>The check of its name and content; null if no RegistryMirror has allowed them yet.</summary>
+    public LoadedAdmission? Admission { get; set; }
+
+    public bool IsAdmitted => Admission?.Admits(Image.Spec) == true;
+
     /// <summary>False if its spec cannot be sent to agents.</summary>
     public bool IsListed { get; set; }
 
@@ -64,6 +76,10 @@ internal sealed class PlannedImage
 
     /// <summary>True if no node has had the content for longer than a restart, whatever the nodes still try.</summary>
     public bool IsLost { get; private set; }
+
+    /// <summary>Returns true if the nodes of a pool are to resolve the name, and may keep copies. Its spec must be valid.</summary>
+    public bool BelongsTo(RegistryMirrorSpec pool) => Parsed!.IsAllowedBy(pool.LoadedImages)
+        || (IsAdmitted && MirrorScope.FindRemedy(pool, Parsed.Reference, Admission!.Digest) is null);
 
     /// <summary>Updates <see cref="IsLost"/>. Returns the time until the image is lost; null if it has a copy, or is lost.</summary>
     public TimeSpan? ObserveCopies(DateTimeOffset now)

@@ -19,7 +19,7 @@ internal static class Shortfalls
         }
 
         var content = planned.Parsed!.Content!;
-        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned.Parsed, content, wasConfirmed)).OfType<Shortfall>())
+        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned, content, wasConfirmed)).OfType<Shortfall>())
         {
             yield return shortfall;
         }

@@ -25,6 +25,7 @@ internal sealed partial class NodeReassignment(
     OperatorCredentials credentials,
     NodeCleanup cleanup,
     NodeHandover handover,
+    IEnumerable<IReleaseGate> gates,
     EventRecorder events,
     TimeProvider time,
     ILogger<NodeReassignment> logger)
@@ -60,6 +61,10 @@ internal sealed partial class NodeReassignment(
             {
                 return s_retry;
             }
+        }
+        else if (!assignment.HasAgent && addresses.HasAgent(node) && gates.Max(gate => gate.WaitFor(node)) is { } wait)
+        {
+            return wait;
         }
         else if (node.Mirror is { } left && addresses.HasAgent(node) && MayHaveAgent(node)
             && (!assignment.HasAgent || handover.MustRestoreHosts(node, assignment))
@@ -138,6 +143,10 @@ internal sealed partial class NodeReassignment(
     {
         _leavingSince.TryRemove(node, out _);
         _labelled.TryRemove(node, out _);
+        foreach (var gate in gates)
+        {
+            gate.Forget(node);
+        }
     }
 
     /// <summary>Returns the request that brings an agent up to date with its Node; null if it is.</summary>

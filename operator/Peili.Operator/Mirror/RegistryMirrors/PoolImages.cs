@@ -43,7 +43,7 @@ internal static class PoolImages
 
         if (pools.FindUncovered(other.Upstream.ReportPulls, own.Upstream.ReportPulls) is { Count: > 0 } unreported)
         {
-            var effect = $"{name} reports no pulls of {Names.Of(unreported)}, so the registry may delete images that are in use";
+            var effect = $"{name} reports only some pulls of {Names.Of(unreported)}, so the registry's logs lack the others";
             yield return new("spec.upstream.reportPulls", effect, add);
         }
 
@@ -77,7 +77,7 @@ internal static class PoolImages
         var missing = other.Prefixes.Where(prefix => !AllowedPrefixes.Of(own).Allow(prefix)).ToList();
         if (missing.Count > 0)
         {
-            var effect = $"pods of {name} get the registry's image, or none, in place of a loaded one of {Names.Of(missing)}";
+            var effect = $"pods of {name} get the registry's image, or none, in place of a newly loaded one of {Names.Of(missing)}";
             yield return new("spec.loadedImages.prefixes", effect, $"Add them to {name}");
         }
 

@@ -20,11 +20,11 @@ internal static class ClusterSnapshot
         $"apis/apps/v1/{InNamespace}/daemonsets", $"apis/policy/v1/{InNamespace}/poddisruptionbudgets", $"{Peili}/nodemirrorstatuses",
     ];
 
-    /// <summary>Fields that Kubernetes maintains, and the node of a guard, which is whichever node got the copy.</summary>
+    /// <summary>Fields that Kubernetes maintains, a guard's node, which is whichever got the copy, and when it was last blocked.</summary>
     private static readonly string[] s_ignored =
     [
         "status", "uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "deprecated.daemonset.template.generation",
-        "nodeName",
+        "nodeName", "peili.dev/blocked-at",
     ];
 
     public static async Task<string[]> ReadAsync(ApiObjects api, IEnumerable<SimulatedAgent> agents, CancellationToken cancellationToken)

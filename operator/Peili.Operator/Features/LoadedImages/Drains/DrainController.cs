@@ -25,6 +25,7 @@ internal sealed class DrainController(
     AgentReports reports,
     AgentPoller poller,
     AgentAddresses addresses,
+    PoolExits exits,
     GuardBudgets budgets,
     DrainEvents events,
     TimeProvider time) : IEntityController<Node>, ISharedReconciler
@@ -49,7 +50,7 @@ internal sealed class DrainController(
         var guards = cache.Pods.Items.Values.Where(GuardPod.IsGuard).ToList();
         var images = cache.LoadedImages.Items.Values.ToList();
         var now = time.GetUtcNow();
-        var decisions = new DrainPlan(images, images.Count == 0 ? [] : [.. ListNodes()], guards, now).Decisions;
+        var decisions = new DrainPlan(images, images.Count == 0 ? [] : [.. ListNodes(exits.List())], guards, now).Decisions;
         var changes = new GuardChanges(decisions, guards, now);
         events.Record(decisions.Values, changes.TimedOut);
 
@@ -84,11 +85,11 @@ internal sealed class DrainController(
     public Task<ReconciliationResult<Node>> DeletedAsync(Node node, CancellationToken cancellationToken) =>
         Task.FromResult(ReconciliationResult<Node>.Success(node));
 
-    private IEnumerable<DrainNode> ListNodes() =>
+    private IEnumerable<DrainNode> ListNodes(HashSet<string> leaving) =>
         from node in cache.Nodes.Items.Values.Where(addresses.HasAgent)
         let mirror = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!))
         where mirror is { Spec.Mode: MirrorMode.Mirror, Metadata.DeletionTimestamp: null }
-        select new DrainNode(node, mirror, reports.Of(node.Name));
+        select new DrainNode(node, mirror, reports.Of(node.Name)) { LeavesPools = leaving.Contains(node.Name) };
 
     /// <summary>Releases a node only after the watch has confirmed the stricter rules of those that keep its images.</summary>
     private async Task ApplyRulesAsync(GuardChanges changes, CancellationToken cancellationToken)

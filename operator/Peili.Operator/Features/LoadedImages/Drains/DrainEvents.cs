@@ -18,8 +18,8 @@ internal sealed class DrainEvents(EventRecorder events)
         }
 
         var expired = timedOut.Select(decision => decision.Node.Name).ToHashSet(StringComparer.Ordinal);
-        var waiting = decisions.Where(decision => decision.Node.Node.IsLeaving && decision.Node.Timeout > TimeSpan.Zero)
-            .Where(decision => !expired.Contains(decision.Node.Name)).ToList();
+        var waiting = decisions.Where(decision => decision is { Rule: DrainRule.Blocked, Node.Node.IsLeaving: true })
+            .Where(decision => decision.Node.Timeout > TimeSpan.Zero && !expired.Contains(decision.Node.Name)).ToList();
         foreach (var (node, _, image) in waiting.Where(decision => !_waiting.Contains(decision.Node.Name)))
         {
             var message = $"The node has the last copy of {image}. A drain waits until another node has one, "

@@ -21,6 +21,9 @@ internal sealed record DrainNode(Node Node, RegistryMirror Mirror, AgentReport? 
 
     public bool IsReachable => Report?.IsReachable == true;
 
+    /// <summary>True if it is one of the <see cref="PoolExits"/>.</summary>
+    public bool LeavesPools { get; init; }
+
     /// <summary>The copies in the last report, in any state.</summary>
     public IEnumerable<LoadedCopy> Copies => Report?.Reply?.Loading?.Copies ?? [];
 

@@ -9,6 +9,6 @@ internal enum DrainRule
     /// <summary>Other nodes have the same images. One such node can go at a time, so that parallel drains cannot take all copies.</summary>
     OneAtATime,
 
-    /// <summary>The node has the last copy of an image, and another node can take it.</summary>
+    /// <summary>The node has the last copy of an image, and another node can take it, or is being replaced.</summary>
     Blocked,
 }

@@ -9,7 +9,7 @@ namespace Peili.Operator.Tests.Features.LoadedImages;
 /// <summary>The download token of a LoadedImage, in its status and in the agents' lists.</summary>
 public sealed class DownloadTokenTests
 {
-    private static readonly LoadedImagesSpec s_limits = new();
+    private static readonly RegistryMirror s_mirror = new();
     private static readonly LoadNode[] s_nodes = [NodeOf("a"), NodeOf("b")];
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class DownloadTokenTests
     }
 
     private static LoadNode NodeOf(string name) =>
-        new(new Node { Metadata = new ObjectMeta { Name = name } }, s_limits, new LoadingStatus());
+        new(new Node { Metadata = new ObjectMeta { Name = name } }, s_mirror.Spec, new LoadingStatus());
 
     private static LoadedImage Image(string uid, long generation = 1)
     {
@@ -70,7 +70,7 @@ public sealed class DownloadTokenTests
     }
 
     private static LoadPlan Plan(LoadedImage image, LoadPlan? last = null) =>
-        new([image], s_nodes, new LoadAdmission([s_limits], []), last);
+        new([image], s_nodes, new LoadAdmission([s_mirror], []), last);
 
     private static LoadedImageStatus StatusOf(LoadPlan plan) =>
         LoadStatusReport.Of(plan.Images[0], uploadError: null, mirrors: [], before: null, DateTimeOffset.UnixEpoch);

@@ -14,6 +14,8 @@ public sealed class LoadPlanTests
     private static readonly LoadedImagesSpec s_limits =
         new() { Prefixes = ["local.peili.invalid", "docker.io", "corp.example/team"], MaxSize = "1k" };
 
+    private static readonly RegistryMirror s_mirror = new() { Spec = new RegistryMirrorSpec { LoadedImages = s_limits } };
+
     [Theory]
     [InlineData("corp.example/team/app:1", null)]
     [InlineData("corp.example/team:1", null)]
@@ -196,6 +198,15 @@ public sealed class LoadPlanTests
     }
 
     [Fact]
+    public void Holder_that_leaves_all_pools_keeps_its_copy_until_another_node_has_one()
+    {
+        var leaving = NodeOf("b", CopyState.Held) with { LeavesPools = true };
+
+        Keepers(NodeOf("a", CopyState.Held), leaving, NodeOf("c")).ShouldBe(["a", "b", "c"]);
+        Keepers(NodeOf("a", CopyState.Held), leaving, NodeOf("c", CopyState.Held)).ShouldBe(["a", "c"]);
+    }
+
+    [Fact]
     public void Failed_copy_goes_to_another_node_of_the_platform()
     {
         var foreign = NodeOf("c");
@@ -244,14 +255,16 @@ public sealed class LoadPlanTests
     }
 
     [Fact]
-    public void Node_that_cannot_pull_the_name_is_named_if_its_RegistryMirror_allows_the_name()
+    public void Node_that_cannot_pull_the_name_is_named_if_its_pool_is_to_resolve_the_name()
     {
         var inspecting = new AgentReport { Reply = new StatusReply { Loading = null } };
 
         Describe(inspecting, s_limits).ShouldMatch(@"on c \(its agent still runs in Inspect mode\).*Wait for the rollout");
         Describe(null, s_limits).ShouldContain("on c (its agent does not respond)");
         Describe(ReportOf(NodeOf("c"), "Pending"), s_limits).ShouldContain("on c (it does not mirror)");
-        Describe(inspecting, new LoadedImagesSpec { Prefixes = ["other.invalid"] }).ShouldBe("2 of 2 copies");
+        Describe(inspecting, new LoadedImagesSpec { Prefixes = ["other.invalid"] }).ShouldContain("on c (its agent still runs");
+        DegradedWithThirdNode(new() { Registries = ["docker.io"], LoadedImages = new() { Prefixes = [] } }, inspecting).Message
+            .ShouldBe("2 of 2 copies");
 
         static string Describe(AgentReport? report, LoadedImagesSpec limits) =>
             DegradedWithThirdNode(new RegistryMirrorSpec { LoadedImages = limits }, report).Message;
@@ -332,7 +345,7 @@ public sealed class LoadPlanTests
     private static string[] Keepers(LoadPlan plan) => [.. plan.Images[0].Keepers.Select(node => node.Name).Order(StringComparer.Ordinal)];
 
     private static LoadPlan Plan(LoadedImage[] images, LoadNode[] nodes, LoadPlan? last = null) =>
-        new(images, nodes, new LoadAdmission([s_limits], ["corp.example/team/renamed-agent:1", $"sandbox@{DigestOf(9)}"]), last);
+        new(images, nodes, new LoadAdmission([s_mirror], ["corp.example/team/renamed-agent:1", $"sandbox@{DigestOf(9)}"]), last);
 
     private static string DigestOf(int number) => $"sha256:{number:x64}";
 
@@ -366,6 +379,6 @@ public sealed class LoadPlanTests
             status.Copies.Add(new LoadedCopy { Digest = DigestOf(1), State = state });
         }
 
-        return new LoadNode(new Node { Metadata = new ObjectMeta { Name = name } }, s_limits, status);
+        return new LoadNode(new Node { Metadata = new ObjectMeta { Name = name } }, s_mirror.Spec, status);
     }
 }

@@ -9,15 +9,15 @@ namespace Peili.Operator.Tests.Features.LoadedImages;
 /// <summary>Plans with the most and the longest names.</summary>
 public sealed class LongListTests
 {
-    private static readonly LoadedImagesSpec s_limits = new();
+    private static readonly RegistryMirror s_mirror = new();
 
     [Fact]
     public void Agent_accepts_the_most_names_each_with_an_upload_and_a_further_name_displaces_none()
     {
-        var node = new LoadNode(new Node { Metadata = new ObjectMeta { Name = "a" } }, s_limits, new LoadingStatus());
+        var node = new LoadNode(new Node { Metadata = new ObjectMeta { Name = "a" } }, s_mirror.Spec, new LoadingStatus());
         var stored = Enumerable.Range(1, LoadedImageNames.MaxNames).Select(number => Image(number, isStored: true));
 
-        var plan = new LoadPlan([Image(0, isStored: false), .. stored], [node], new LoadAdmission([s_limits], []), last: null);
+        var plan = new LoadPlan([Image(0, isStored: false), .. stored], [node], new LoadAdmission([s_mirror], []), last: null);
 
         var request = plan.ListFor(node).ToRequest();
         request.Images.Count.ShouldBe(2 * LoadedImageNames.MaxNames);

@@ -28,8 +28,8 @@ public sealed class DrainPlanTests
     public void Cordoned_holder_may_go_and_the_other_waits_until_the_new_copy_is_complete()
     {
         Decide(s_a.Cordoned(), s_b, DrainNodes.Of("c", CopyState.Copying), DrainNodes.Of("d")).ShouldBe("b Blocked, c None");
-        Decide(s_b.Cordoned(), DrainNodes.Of("c", CopyState.Copying)).ShouldBe("b Blocked");
-        Decide(s_b.Cordoned(), DrainNodes.Of("c", CopyState.Held)).ShouldBe("");
+        Decide(s_b.Cordoned(), DrainNodes.Of("c", CopyState.Copying)).ShouldBe("b Blocked, c None");
+        Decide(s_b.Cordoned(), DrainNodes.Of("c", CopyState.Held)).ShouldBe("c Blocked");
     }
 
     [Fact]
@@ -57,8 +57,7 @@ public sealed class DrainPlanTests
     [Fact]
     public void New_leader_keeps_the_guard_of_an_agent_that_it_has_never_heard()
     {
-        var labels = new Dictionary<string, string> { [GuardPod.RuleLabel] = nameof(DrainRule.Blocked) };
-        var guard = new Pod { Metadata = new ObjectMeta { Labels = labels }, Spec = new PodSpec { NodeName = "a" } };
+        var guard = Guard("a", DrainRule.Blocked);
 
         var plan = new DrainPlan([s_image], [s_a.Cordoned() with { Report = null }, s_empty], [guard], DrainNodes.Now);
 
@@ -88,7 +87,6 @@ public sealed class DrainPlanTests
         var arm = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = "arm64" } };
         DrainNode[] others =
         [
-            s_empty.Cordoned(),
             DrainNodes.Of("c", CopyState.Failed),
             s_empty with { Node = s_empty.Node with { Status = arm } },
             s_empty.With(new LoadedImagesSpec { Prefixes = ["other.example"] }),
@@ -102,13 +100,13 @@ public sealed class DrainPlanTests
         Decide(s_a.Cordoned()).ShouldBe("");
         foreach (var other in others)
         {
-            Decide(s_a.Cordoned(), other).ShouldBe("", $"{other}");
+            Decide(s_a.Cordoned(), other).ShouldNotContain("a Blocked", customMessage: $"{other}");
         }
     }
 
     [Theory]
-    [InlineData(1, "a Blocked")]
-    [InlineData(0, "")]
+    [InlineData(1, "a Blocked, c None")]
+    [InlineData(0, "c None")]
     public void Failed_copy_releases_a_drain_only_if_its_node_lacks_room(long room, string expected)
     {
         var failed = DrainNodes.Of("c", CopyState.Failed);
@@ -130,10 +128,51 @@ public sealed class DrainPlanTests
     }
 
     [Fact]
-    public void Guard_is_ready_for_the_uncordon_of_another_node() => Decide(s_a, s_empty.Cordoned()).ShouldBe("a None");
+    public void Last_copy_holds_its_drain_while_the_other_nodes_are_cordoned()
+    {
+        Decide(s_a, s_empty.Cordoned()).ShouldBe("a Blocked");
+        Decide(s_a.Cordoned(), s_empty.Cordoned() with { Report = null }).ShouldBe("a Blocked");
+    }
 
     [Fact]
-    public void Nodes_need_no_guard_if_all_have_a_copy() => Decide(s_a, s_b).ShouldBe("");
+    public void Of_a_pool_that_is_cordoned_at_once_every_holder_but_the_last_can_go()
+    {
+        DrainNode[] cordoned = [s_a.Cordoned(), s_b.Cordoned()];
+        var ofA = Guard("a", DrainRule.OneAtATime);
+        var ofB = Guard("b", DrainRule.OneAtATime);
+        var evicted = ofA with { Metadata = ofA.Metadata with { DeletionTimestamp = DrainNodes.Now } };
+
+        Decide(s_a, s_b).ShouldBe("a OneAtATime, b OneAtATime");
+        Decide(s_image, cordoned, [ofA, ofB]).ShouldBe("a OneAtATime, b OneAtATime");
+        Decide(s_image, cordoned, [evicted, ofB]).ShouldBe("b Blocked");
+        Decide(s_image, cordoned, [Guard("a", DrainRule.None), ofB]).ShouldBe("b Blocked");
+        Decide(s_image, cordoned, []).ShouldBe("a Blocked, b Blocked");
+    }
+
+    [Fact]
+    public void Only_node_of_its_platform_begins_no_wait_but_goes_on_with_one()
+    {
+        var arm = s_empty.Cordoned();
+        arm = arm with { Node = arm.Node with { Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = "arm64" } } } };
+
+        Decide(s_a.Cordoned(), arm).ShouldBe("");
+        Decide(s_image, [s_a], [Guard("a", DrainRule.Blocked)]).ShouldBe("");
+        Decide(s_image, [s_a.Cordoned()], [Guard("a", DrainRule.Blocked)]).ShouldBe("a Blocked");
+    }
+
+    [Fact]
+    public void Copy_on_a_node_that_leaves_all_pools_releases_no_drain() =>
+        Decide(s_a.Cordoned(), s_b with { LeavesPools = true }, s_empty).ShouldBe("a Blocked, b Blocked");
+
+    [Fact]
+    public void Admitted_image_holds_a_drain_whatever_the_prefixes_are()
+    {
+        var none = new LoadedImagesSpec { Prefixes = [] };
+        var admission = new LoadedAdmission { Image = s_image.Spec.Image, Digest = s_content.Digest };
+        var admitted = s_image with { Status = new LoadedImageStatus { Admission = admission } };
+
+        Decide(admitted, s_a.Cordoned().With(none), s_empty.With(none)).ShouldBe("a Blocked");
+    }
 
     [Fact]
     public void New_node_counts_before_its_agent_responds()
@@ -162,8 +201,17 @@ public sealed class DrainPlanTests
 
     private static string Decide(params DrainNode[] nodes) => Decide(s_image, nodes);
 
-    private static string Decide(LoadedImage image, params DrainNode[] nodes) => string.Join(
+    private static Pod Guard(string node, DrainRule rule) => new()
+    {
+        Metadata = new ObjectMeta { Labels = new Dictionary<string, string> { [GuardPod.RuleLabel] = rule.ToString() } },
+        Spec = new PodSpec { NodeName = node },
+        Status = new PodStatus { Phase = "Running", Conditions = [new PodCondition { Type = "Ready", Status = "True" }] },
+    };
+
+    private static string Decide(LoadedImage image, params DrainNode[] nodes) => Decide(image, nodes, []);
+
+    private static string Decide(LoadedImage image, DrainNode[] nodes, Pod[] guards) => string.Join(
         ", ",
-        new DrainPlan([image], nodes, [], DrainNodes.Now).Decisions
+        new DrainPlan([image], nodes, guards, DrainNodes.Now).Decisions
             .Select(one => $"{one.Key} {one.Value.Rule}").Order(StringComparer.Ordinal));
 }

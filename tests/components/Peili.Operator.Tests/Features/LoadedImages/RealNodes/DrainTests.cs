@@ -41,8 +41,11 @@ public sealed class DrainTests(SharedRealCluster shared)
             (await DrainAsync(cluster, holders[1], "240s")).OutputOrThrow("drain");
             await ShouldHaveCopyAsync(scene, target);
 
-            // No node is left that could take the copy.
-            (await DrainAsync(cluster, target.Name, "120s")).OutputOrThrow("drain");
+            // The other nodes are cordoned, as when a pool is replaced. The drain waits for one that can take the copy.
+            await WaitForBudgetsAsync(cluster, "peili-last-copies 1 0");
+            (await DrainAsync(cluster, target.Name, "2s")).Error.ShouldContain("disruption budget");
+            await cluster.KubectlAsync("uncordon", holders[0]);
+            (await DrainAsync(cluster, target.Name, "240s")).OutputOrThrow("drain");
         }
         finally
         {

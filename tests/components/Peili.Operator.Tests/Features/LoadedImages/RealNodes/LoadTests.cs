@@ -196,9 +196,7 @@ public sealed class LoadTests(SharedRealCluster shared)
         after.Content!.Digest.ShouldBe(before.Content!.Digest);
 
         await scene.Cluster.ApplyMirrorAsync("default", new() { ["loadedImages"] = new JsonObject { ["prefixes"] = new JsonArray() } });
-        await RealCluster.IsTrueAsync(
-            async () =>
-                (await scene.Cluster.PluginAsync("status")).Output.Contains($"{scene.Name}, NameNotAllowed", StringComparison.Ordinal),
-            "status reports the name");
+        (await scene.PluginAsync(1, "load", good)).ShouldContain("no RegistryMirror allows loading");
+        (await scene.ReadAsync()).IsAdmitted().ShouldBeTrue();
     }
 }
