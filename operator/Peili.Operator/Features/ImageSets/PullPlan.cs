@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Crds.BuiltIn;
 using Peili.Operator.Cluster;
 
@@ -15,7 +16,7 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
     /// <summary>By default kubelet allows a burst of ten pulls for the whole node. Some are left for other pods.</summary>
     public const int MaxImagesOfPod = 8;
 
-    /// <summary>After this time a first pull no longer keeps another node from trying.</summary>
+    /// <summary>After this time a first pull, or a busy node, no longer keeps another node from trying.</summary>
     private static readonly TimeSpan s_firstPullPatience = TimeSpan.FromMinutes(5);
 
     private readonly List<IGrouping<string, Node>> _platforms = [.. seen.Nodes.GroupBy(node => node.Platform, StringComparer.Ordinal)];
@@ -29,6 +30,15 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
 
     private readonly ILookup<string, Node> _failed =
         history.Failures.Keys.ToLookup(key => key.Image, key => seen.FindNode(key.Node)!, StringComparer.Ordinal);
+
+    /// <summary>The responding nodes that have lately begun to pull or stage.</summary>
+    private readonly List<Node> _soonFree =
+    [
+        .. history.Pods.Select(pod => (Node: pod.Key, Since: pod.Value.CreatedAt))
+            .Concat(history.Staged.Where(node => stages.IsBusy(node.Key)).Select(node => (Node: node.Key, node.Value[0].Since)))
+            .Where(work => seen.Now - work.Since < s_firstPullPatience && seen.Watched.IsReachable(work.Node))
+            .Select(work => seen.FindNode(work.Node)).OfType<Node>(),
+    ];
 
     /// <summary>Returns the work for at most <paramref name="room"/> nodes: checks of tags, then pulls, then staging.</summary>
     public IReadOnlyList<(Node Node, IReadOnlyList<int> Images, bool IsStaging)> Make(int room)
@@ -103,7 +113,24 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
         var missing = MissingCopies(image, platform, copies);
         var best = platforms.Where(nodes => platform is null || nodes.Key == platform).SelectMany(nodes =>
             Limit(image, nodes.Key, Spread(image, Candidates(image, nodes).Where(node => !seen.Has(node, image)))).Take(missing));
-        return missing == 0 ? [] : Spread(image, best).Take(missing);
+        return missing == 0 ? [] : LeaveRoomForBusyZones(image, platform, Spread(image, best)).Take(missing);
+    }
+
+    /// <summary>A zone gets no second copy while a zone without one has a node that will soon be free. Copies never move later.</summary>
+    private IEnumerable<Node> LeaveRoomForBusyZones(int image, string? platform, IEnumerable<Node> nodes)
+    {
+        var covered = Occupied(image).Select(node => node.Zone).ToHashSet(StringComparer.Ordinal);
+        var awaited = _soonFree.Where(node => (platform ?? node.Platform) == node.Platform)
+            .Where(node => !seen.Has(node, image) && Attempts(node, image) == 0)
+            .Select(node => node.Zone).ToHashSet(StringComparer.Ordinal);
+        foreach (var node in nodes)
+        {
+            var isFirstInZone = covered.Add(node.Zone);
+            if (isFirstInZone || covered.IsSupersetOf(awaited))
+            {
+                yield return node;
+            }
+        }
     }
 
     private bool IsFree(Node node, int image) =>
@@ -209,10 +236,11 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
         return Math.Max(Math.Min(copies - counts.Copies - counts.Filling, (2 * copies) - counts.All) - coming, 0);
     }
 
+    /// <summary>The nodes that count for their zone: those with a copy, and those that are getting the image or its layers.</summary>
+    private IEnumerable<Node> Occupied(int image) => seen.HoldersOf(image)
+        .Where(node => seen.IsCopy(node, image) || seen.LayersOf(node, image) == LayerState.Filling).Concat(Coming(image));
+
     /// <summary>Nodes that have staged the image go first, and nodes that have failed go last.</summary>
     private IEnumerable<Node> Spread(int image, IEnumerable<Node> able) => CopySpread.Order(
-        seen.Images[image].Name,
-        seen.HoldersOf(image).Where(node => seen.IsCopy(node, image)).Concat(Coming(image)),
-        able,
-        node => stages.WasAsked(node, image) ? -1 : Attempts(node, image));
+        seen.Images[image].Name, Occupied(image), able, node => stages.WasAsked(node, image) ? -1 : Attempts(node, image));
 }

@@ -90,6 +90,9 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     public void MoveTag(params string[] architectures) => Published = new ModelImage(Published.Version + 1, architectures);
 
+    /// <summary>Moves the tag of an image that a pod has pulled.</summary>
+    public void MoveTagOf(string image) => _started[image] = new ModelImage(_started[image].Version + 1000, ["amd64", "arm64"]);
+
     /// <summary>Records that admission has renamed the set's only image in the set's pods.</summary>
     public void AdmitAs(string reference) =>
         _set = _set with { Status = Status with { Images = [Status.Images.Single() with { AdmittedAs = reference }] } };
@@ -170,7 +173,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     string INodeImages.PlatformOf(string node) => Find(node).Node.Platform;
 
     HeldImage? INodeImages.Find(string node, string image) => Find(node) is var found && found.Images.GetValueOrDefault(image) is { } held
-        ? new HeldImage(image, held.Digest, 3_000_000, found.Runs(image) ? LayerState.Complete : LayerState.PlatformMissing)
+        ? new HeldImage(image, held.Digest, 3_000_000, found.Runs(image) ? found.Layers : LayerState.PlatformMissing)
         {
             Gap = found.Gap,
         }

@@ -6,11 +6,15 @@ using Peili.Oci;
 namespace Peili.Operator.Tests.Features.ImageSets;
 
 /// <summary>A node of <see cref="ModelCluster"/>.</summary>
-internal sealed class ModelNode(string name, string architecture = "amd64")
+internal sealed class ModelNode(string name, string architecture = "amd64", string zone = "")
 {
     public Node Node { get; init; } = new()
     {
-        Metadata = new ObjectMeta { Name = name, Labels = new Dictionary<string, string> { [Node.MirrorLabel] = "default" } },
+        Metadata = new ObjectMeta
+        {
+            Name = name,
+            Labels = new Dictionary<string, string> { [Node.MirrorLabel] = "default", ["topology.kubernetes.io/zone"] = zone },
+        },
         Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = architecture } },
     };
 
@@ -18,6 +22,9 @@ internal sealed class ModelNode(string name, string architecture = "amd64")
 
     /// <summary>What its copies lack of the other entries for its platform.</summary>
     public EntryGap Gap { get; set; }
+
+    /// <summary>The state of the layers of every image that it can run.</summary>
+    public LayerState Layers { get; set; }
 
     public ModelStaging Staging { get; set; }
 

@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using System.Globalization;
 
 namespace Peili.Operator.Tests.Features.ImageSets;
@@ -97,6 +98,23 @@ public sealed class SetPlannerTests
             var lacking = cluster.Nodes.Single(node => node.CanRun).Node.Architecture == "amd64" ? "arm64" : "amd64";
             degraded.Message.ShouldStartWith($"No linux/{lacking} node has a copy of {ModelCluster.Tag}.");
         }
+    }
+
+    /// <summary>One pod cannot pull twelve images, so the node of the other zone is busy for some of them.</summary>
+    [Theory]
+    [InlineData(LayerState.Filling, 6)]
+    [InlineData(LayerState.Filling, 12)]
+    [InlineData(LayerState.Complete, 12)]
+    public void The_second_copy_goes_to_another_zone_although_nodes_are_fetching_layers_or_busy(LayerState layers, int count)
+    {
+        string[] images = [.. Enumerable.Range(0, count).Select(number => $"registry.test/app{number}:1")];
+        var first = new ModelNode("first", zone: "a") { Layers = layers };
+        var cluster = new ModelCluster([first, new("neighbour", zone: "a"), new("remote", zone: "b")], copies: 2, images: images);
+        Array.ForEach(images, image => cluster.Bring(first, image));
+
+        cluster.Run(s_settle);
+
+        cluster.Nodes.Select(node => node.Images.Count).ShouldBe([count, 0, count]);
     }
 
     [Fact]
@@ -261,8 +279,8 @@ public sealed class SetPlannerTests
                 foreach (var image in cluster.Status.Images)
                 {
                     var runnable = cluster.Nodes.Where(each => each.Runs(image.Name));
-                    image.Nodes.ShouldBe(
-                        runnable.Count(each => image.Digest.Length == 0 || each.Images[image.Name]!.Digest == image.Digest));
+                    var takesAnyDigest = image.Digest.Length == 0 || image.Workload.Length > 0;
+                    image.Nodes.ShouldBe(runnable.Count(each => takesAnyDigest || each.Images[image.Name]!.Digest == image.Digest));
                     image.DeletedAt.ShouldBeNull();
                 }
             });
