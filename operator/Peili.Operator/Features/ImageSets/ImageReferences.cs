@@ -9,8 +9,12 @@ internal static class ImageReferences
     /// <summary>The reference that pods get for an image, which admission rules may replace. Under this name the nodes have it.</summary>
     public static string Of(ImageStatus image) => image.AdmittedAs.Length > 0 ? image.AdmittedAs : image.Name;
 
-    /// <summary>Whether nodes follow the reference when its registry gives it another meaning.</summary>
-    public static bool MayMove(ImageSetSpec spec, string image) => spec.MovedTags == MovedTags.Follow && !HasDigest(image);
+    /// <summary>
+    /// Whether nodes follow the reference when its registry gives it another meaning. They never follow a workload's tag: its next pod
+    /// would run an image that nobody has rolled out.
+    /// </summary>
+    public static bool MayMove(ImageSetSpec spec, ImageStatus image) =>
+        spec.MovedTags == MovedTags.Follow && image.Workload.Length == 0 && !HasDigest(image.Name);
 
     /// <summary>Returns true if the reference names a digest, so that it cannot move.</summary>
     public static bool HasDigest(string image) => ImageReference.ParseOrNull(image)?.Digest is not null;

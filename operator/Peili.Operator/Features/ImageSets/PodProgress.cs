@@ -11,6 +11,9 @@ internal sealed record PodProgress(DateTimeOffset CreatedAt, IReadOnlyList<strin
     /// <summary>The images that the node's agent leaves to their registry. Their results are the registry's own answers.</summary>
     public IReadOnlyList<string> Verifies { get; init; } = [];
 
+    /// <summary>The images whose tag the set follows. Their pulls ask the registry, even if the node has the name.</summary>
+    public IReadOnlyList<string> Followed { get; init; } = [];
+
     /// <summary>The references of images that are pulled by digest instead, so that the node's tag stays where it is.</summary>
     public IReadOnlyDictionary<string, string> ByDigest { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 

@@ -55,7 +55,7 @@ internal sealed class PullOutcomes
         if (_images[image].Digest.Length == 0 && mayAdopt
             && Seen.Watched.IsSettled(Seen.ReferenceOf(image)) && Seen.MostHeld(image) is { } digest)
         {
-            _images[image] = _images[image] with { Digest = digest, CheckedAt = Seen.MayMove(image) ? Now : null };
+            _images[image] = _images[image] with { Digest = digest };
         }
     }
 

@@ -63,7 +63,7 @@ internal static class PullPod
         var containers = pulls.Images.Select(image => (
             Name: ContainerOf(image),
             Image: pulls.ByDigest.GetValueOrDefault(image, image),
-            AsksRegistry: ImageReferences.MayMove(set.Spec, image) || pulls.Checks.Contains(image) || pulls.Verifies.Contains(image)));
+            AsksRegistry: pulls.Followed.Contains(image) || pulls.Checks.Contains(image) || pulls.Verifies.Contains(image)));
         var key = new NamespacedName(inNamespace, NameOf(set.Key.Name, node.Name));
         var pod = Render(key, (SetLabel, set.Key.Name), node, containers, agent);
         SetOwner(pod, CrdKinds.ImageSet, set);

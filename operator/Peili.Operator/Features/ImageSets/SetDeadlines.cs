@@ -34,7 +34,7 @@ internal static class SetDeadlines
         }
 
         var delay = status.Images
-            .Where(image => image.Digest.Length > 0 && (ImageReferences.MayMove(spec, image.Name) || image.DeletedAt is not null))
+            .Where(image => image.Digest.Length > 0 && (ImageReferences.MayMove(spec, image) || image.DeletedAt is not null))
             .Select(image => (interval - (now - image.CheckedAt)) ?? TimeSpan.Zero)
             .Append(s_maxDelay)
             .Min();

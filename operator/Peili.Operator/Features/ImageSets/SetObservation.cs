@@ -107,8 +107,8 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>Whether the credentials of the set have yet to pull the image of a workload.</summary>
     public bool IsUntried(int image) => Images[image].Workload.Length > 0 && NeedsPermission(image);
 
-    /// <summary>Whether readiness depends on an image.</summary>
-    public bool IsRequired(int image) => !AwaitsPod(image) && Images[image].Reason != PullResult.PullDenied;
+    /// <summary>Whether readiness depends on an image. Without <c>copies</c>, a workload's own pods pull what the set may not.</summary>
+    public bool IsRequired(int image) => !AwaitsPod(image) && (Set.Spec.Copies > 0 || Images[image].Reason != PullResult.PullDenied);
 
     /// <summary>The digest of an image on a node; null if it is not there.</summary>
     public string? DigestOn(string node, int image) => Watched.Find(node, ReferenceOf(image))?.Digest;
@@ -182,7 +182,7 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     public bool IsCopy(Node node, int image) => LayersOf(node, image) is LayerState.Complete or LayerState.OtherPlatform;
 
     /// <summary>Whether nodes follow an image's tag.</summary>
-    public bool MayMove(int image) => ImageReferences.MayMove(Set.Spec, Images[image].Name);
+    public bool MayMove(int image) => ImageReferences.MayMove(Set.Spec, Images[image]);
 
     /// <summary>Whether the registry is to be asked where an image's tag points, or whether it has the image.</summary>
     public bool IsCheckDue(int image) => Images[image].Digest.Length > 0

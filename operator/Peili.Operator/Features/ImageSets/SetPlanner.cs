@@ -65,6 +65,7 @@ internal static class SetPlanner
         return new PodProgress(seen.Now, NamesOf(images), NamesOf(checks))
         {
             Verifies = NamesOf(images.Where(image => !seen.IsPermitted(image)).Union(deleted)),
+            Followed = NamesOf(images.Where(seen.MayMove)),
             ByDigest = fixedTags.ToDictionary(
                 image => seen.Images[image].Name,
                 image => $"{seen.Images[image].Name}@{seen.DigestOn(node.Name, image)}",
