@@ -94,23 +94,22 @@ internal static class SetStatusReport
         return (Degraded, "False", uncovered is null ? ImageSetReasons.EntriesMissing : ImageSetReasons.PlatformWithoutCopy, notes);
     }
 
-    /// <summary>The first failure, followed by the images that the set's credentials cannot pull; null if all is well.</summary>
+    /// <summary>The first failure, followed by the images that their registry refuses to the set; null if all is well.</summary>
     private static (string Reason, string Message)? ProblemOf(SetObservation seen)
     {
         var first = seen.WorkloadProblem ?? seen.Images.Index()
             .Where(image => image.Item.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied))
             .Select(image => ((string, string)?)(image.Item.Reason, Describe(seen, image.Index))).FirstOrDefault();
-        string[] denied = [.. seen.Images.Where(image => image.Reason == PullResult.PullDenied).Select(image => image.Name)];
-        return denied.Length == 0 ? first : (
-            first?.Reason ?? PullResult.PullDenied,
-            $"{first?.Message} The credentials of the set cannot pull {Names.Of(denied)}; status.images has the errors.".TrimStart()
-            + " Add a Secret to spec.imagePullSecrets.");
+        return RefusedImages.Describe(seen) is { } refusals
+            ? (first?.Reason ?? PullResult.PullDenied, $"{first?.Message} {refusals}".TrimStart())
+            : first;
     }
 
     private static string Describe(SetObservation seen, int position)
     {
         var image = seen.Images[position];
-        var isHeldBack = image.Reason is "ErrImagePull" or "ImagePullBackOff" && !seen.IsPermitted(position) && image.Nodes > 0;
+        var isHeldBack = image.Reason is "ErrImagePull" or "ImagePullBackOff" && !seen.IsPermitted(position) && image.Nodes > 0
+            && !RefusedImages.IsDeletedOrHidden(seen, position);
         return isHeldBack
             ? $"{image.Name}: {image.Message}. Nodes have the image, but the set copies it only after its registry has accepted "
                 + "spec.imagePullSecrets. For an image that every pod may use, set spec.allowUnverified."
@@ -174,10 +173,19 @@ internal static class SetStatusReport
         var waiting = awaited.Length == 0 ? "" : $" Left out until a pod runs them: {Names.Of(awaited)}.";
         var every = Enumerable.Range(0, seen.Images.Count).All(seen.IsRequired) ? "every image" : "every image that the set can pull";
         var message = $"{ready} of {seen.Copies} nodes have {every}.{unavailable}{waiting} {problem?.Message}".TrimEnd();
+        if (Enumerable.Range(0, seen.Images.Count).Any(image => IsDeniedItsCopies(seen, image)))
+        {
+            return (Ready, "False", PullResult.PullDenied, message);
+        }
+
         return ready == seen.Copies ? (Ready, "True", "Complete", message)
             : wasRolledOut || seen.Copies - ready <= seen.Copies / 10 ? (Ready, "True", "RolledOut", message)
             : (Ready, "False", problem?.Reason ?? "Pulling", message);
     }
+
+    /// <summary>Unlike a node that comes or goes, this does not end by itself. So it counts after the rollout too.</summary>
+    private static bool IsDeniedItsCopies(SetObservation seen, int image) =>
+        seen.Set.Spec.Copies > 0 && seen.Images[image].Reason == PullResult.PullDenied && seen.ShortageOf(image) > 0;
 
     /// <summary>A failure is reported while it keeps a copy from its node, or keeps an image from being checked.</summary>
     private static bool Matters(SetObservation seen, Node node, int image, PullFailure failure) =>

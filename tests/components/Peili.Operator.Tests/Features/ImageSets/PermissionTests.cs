@@ -49,6 +49,40 @@ public sealed class PermissionTests
     }
 
     [Theory]
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public void An_image_that_was_deleted_before_the_set_gets_both_explanations_and_the_remedy_works(int copies, bool isListed)
+    {
+        var cluster = Holding(Public, copies, isListed);
+        cluster.Deleted.Add(Public);
+        cluster.Run(s_settle);
+
+        var message = cluster.Condition("Degraded").Message;
+        message.ShouldContain($"Nodes have {Public}, but the registry responds with 404");
+        message.ShouldMatch("deleted.*hides.*imagePullSecrets.*allowUnverified.*every pod");
+
+        cluster.Edit(spec => spec with { AllowUnverified = true });
+        cluster.Run(TimeSpan.FromMinutes(5));
+        (cluster.Status.Images[0].Nodes, cluster.Condition("Degraded").Status).ShouldBe((copies, "False"));
+    }
+
+    [Theory]
+    [InlineData(Private, false)]
+    [InlineData(Public, true)]
+    public void AllowUnverified_is_not_advised_for_rejected_credentials_or_an_image_that_no_node_has(string image, bool isListed)
+    {
+        var cluster = isListed ? new ModelCluster(SetPlannerTests.Nodes(3), copies: 2, images: [image]) : Holding(image, 2, isListed);
+        cluster.Deleted.Add(Public);
+
+        cluster.Run(s_settle);
+
+        cluster.Condition("Degraded").Status.ShouldBe("True");
+        cluster.Condition("Degraded").Message.ShouldNotContain("allowUnverified");
+    }
+
+    [Theory]
     [InlineData(Public, MovedTags.Follow)]
     [InlineData(Public, MovedTags.Ignore)]
     [InlineData(ByDigest, MovedTags.Follow)]

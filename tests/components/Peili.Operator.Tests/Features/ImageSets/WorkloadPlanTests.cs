@@ -66,9 +66,25 @@ public sealed class WorkloadPlanTests
     }
 
     [Theory]
-    [InlineData(ModelCluster.Private + "shop:1")]
-    [InlineData(ModelCluster.Hidden + "shop:1")]
-    public void An_image_that_the_credentials_cannot_pull_is_staged_and_named_but_not_kept_as_deleted(string image)
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_moved_tag_changes_the_image_of_a_workload_on_no_node(int copies)
+    {
+        var cluster = Running(First, copies);
+        var before = cluster.Nodes.ConvertAll(node => node.Images.GetValueOrDefault(First));
+        var pods = cluster.AllPods;
+
+        cluster.MoveTagOf(First);
+        cluster.Run(TimeSpan.FromHours(1));
+
+        cluster.Nodes.Select(node => node.Images.GetValueOrDefault(First)).ShouldBe(before);
+        cluster.AllPods.ShouldBe(pods);
+    }
+
+    [Theory]
+    [InlineData(ModelCluster.Private + "shop:1", "The credentials of the set cannot pull")]
+    [InlineData(ModelCluster.Hidden + "shop:1", "Nodes have")]
+    public void An_image_that_the_credentials_cannot_pull_is_staged_and_named_but_not_kept_as_deleted(string image, string opening)
     {
         var cluster = Running(image, copies: 0);
         cluster.RestartOperator();
@@ -78,7 +94,7 @@ public sealed class WorkloadPlanTests
         var status = cluster.Status.Images[0];
         (status.Reason, status.Nodes, status.DeletedAt).ShouldBe(("PullDenied", 1, null));
         (cluster.Condition("Ready").Status, cluster.Condition("Degraded").Reason).ShouldBe(("True", "PullDenied"));
-        cluster.Condition("Degraded").Message.ShouldStartWith($"The credentials of the set cannot pull {image};");
+        cluster.Condition("Degraded").Message.ShouldStartWith($"{opening} {image}");
         cluster.AllPods.ShouldBeLessThan(20);
     }
 
@@ -91,6 +107,27 @@ public sealed class WorkloadPlanTests
         cluster.Run(TimeSpan.FromHours(2), () => cluster.Nodes.ShouldAllBe(node => node.Staged.Count == 0));
 
         cluster.Status.Images[0].Reason.ShouldBe("PullDenied");
+    }
+
+    [Theory]
+    [InlineData(1, "True")]
+    [InlineData(2, "False")]
+    public void A_set_is_not_ready_while_a_denial_keeps_an_image_below_its_copies(int copies, string ready)
+    {
+        const string Image = ModelCluster.Private + "shop:1";
+        var cluster = Running(First, copies);
+        cluster.Condition("Ready").Status.ShouldBe("True");
+
+        cluster.Deploy("payroll", Image);
+        cluster.StartPod(cluster.Nodes[0], Image);
+        cluster.Run(s_settle);
+        cluster.RestartOperator();
+        cluster.Run(TimeSpan.FromHours(2), () => cluster.Condition("Ready").Status.ShouldBe(ready));
+        cluster.Status.Nodes.Ready.ShouldBe(1);
+
+        cluster.Undeploy("payroll");
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Condition("Ready").Status.ShouldBe("True");
     }
 
     [Fact]

@@ -164,7 +164,7 @@ public sealed class WorkloadTests(SharedControlPlane shared)
 
         var denied = await StatusAsync(scene, status => Of(status, "Degraded") is { Reason: "PullDenied" } && status.ImageCount == 2);
         denied.Images.Select(image => image.Name).ShouldBe(["logs:1", "logs:2"], "no controller has rolled the DaemonSet out");
-        Of(denied, "Degraded")!.Message.ShouldContain("cannot pull logs:2");
+        Of(denied, "Degraded")!.Message.ShouldContain("Nodes have logs:2, but the registry responds with 404");
         await StagesAsync(agents[1..], $"logs:2@sha256:{new string('2', 64)}");
 
         const string RolledOut = """{"status": {"observedGeneration": 2, "currentNumberScheduled": 3, "updatedNumberScheduled": 3}}""";
