@@ -3,6 +3,7 @@ using Peili.AgentApi;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Features.Placing;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
@@ -12,8 +13,6 @@ namespace Peili.NodeAgent.Features.LoadedImages;
 /// </summary>
 internal sealed partial class LoadedNames
 {
-    private const string FileName = "loaded-images.pb";
-
     private readonly string _path;
     private readonly NamesWithoutRegistry _table;
     private volatile LoadList _list = new(new LoadRequest());
@@ -21,7 +20,7 @@ internal sealed partial class LoadedNames
     public LoadedNames(AgentOptions options, NamesWithoutRegistry table, ILogger<LoadedNames> logger)
     {
         _table = table;
-        _path = Path.Combine(options.StatePath, FileName);
+        _path = Path.Combine(options.StatePath, LoadListFile.Name);
         try
         {
             if (File.Exists(_path))
@@ -51,7 +50,7 @@ internal sealed partial class LoadedNames
     {
         if (Directory.Exists(statePath))
         {
-            File.Delete(Path.Combine(statePath, FileName));
+            File.Delete(Path.Combine(statePath, LoadListFile.Name));
         }
     }
 
