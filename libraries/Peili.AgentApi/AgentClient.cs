@@ -91,6 +91,10 @@ public sealed class AgentClient : IDisposable
     public Task StageAsync(AgentEndpoint agent, StageRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Stage, request, StageReply.Parser, cancellationToken);
 
+    /// <summary>Replaces the copies of ImageSets that the agent pins. Its status reports those that it cannot pin.</summary>
+    public Task PinAsync(AgentEndpoint agent, PinRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.Pin, request, PinReply.Parser, cancellationToken);
+
     /// <summary>Replaces the loaded images that the agent knows. Its status reports its copies.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
     public Task LoadAsync(AgentEndpoint agent, LoadRequest request, CancellationToken cancellationToken) =>

@@ -24,6 +24,9 @@ public static class AgentMethods
     /// <summary>Of <see cref="StageRequest"/>.</summary>
     public const string Stage = "/peili/v1/Stage";
 
+    /// <summary>Of <see cref="PinRequest"/>.</summary>
+    public const string Pin = "/peili/v1/Pin";
+
     /// <summary>Of <see cref="LoadRequest"/>.</summary>
     public const string Load = "/peili/v1/Load";
 

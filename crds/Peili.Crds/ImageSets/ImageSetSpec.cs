@@ -41,7 +41,10 @@ public sealed record ImageSetSpec
     [Items(16)]
     public IReadOnlyList<NodeExpression> NodeExpressions { get; init => field = value ?? []; } = [];
 
-    /// <summary>Number of nodes that store each image, spread over zones, up to 1000. If a node is removed or loses the image, another node pulls it. 0 selects every node. Defaults to 0.</summary>
+    /// <summary>
+    /// Number of nodes that store each image and pin it against garbage collection, spread over zones, up to 1000. If a node is removed or
+    /// loses the image, another node pulls it. 0 selects every node, and pins nothing. Defaults to 0.
+    /// </summary>
     [Range(0, 1000)]
     public int Copies { get; init; }
 
@@ -66,8 +69,9 @@ public sealed record ImageSetSpec
     public int Parallelism { get; init; } = 50;
 
     /// <summary>
-    /// How tags that move to another image in their registry are handled. With Follow, every node pulls the new image. With Ignore, nodes keep their image, and only nodes without an image
-    /// pull the new one. Defaults to Follow.
+    /// How listed tags that move to another image in their registry are handled. With Follow, every node pulls the new image. With Ignore,
+    /// nodes keep their image, and only nodes without an image pull the new one. The tags of workloads are always ignored. Defaults to
+    /// Follow.
     /// </summary>
     public MovedTags MovedTags { get; init; }
 

@@ -12,8 +12,9 @@ public sealed record ImageSetStatus
 
     /// <summary>
     /// Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image later
-    /// do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the cause.
-    /// Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
+    /// do not change it. It is false while PullDenied keeps an image below spec.copies. Degraded: a pull fails, copies, pins or layers are
+    /// missing, or workloads cannot be read; the message has the cause. Stalled: the spec is invalid, or has neither images nor workloads.
+    /// At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];

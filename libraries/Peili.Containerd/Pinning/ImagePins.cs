@@ -10,9 +10,16 @@ namespace Peili.Containerd.Pinning;
 /// Protects images from kubelet's garbage collection. A pin is an image record of its own with CRI's label, because a pull of a name
 /// removes that label from the name. All methods throw <see cref="RpcException"/> if containerd fails.
 /// </summary>
+/// <remarks>
+/// An image has one pin, although both an ImageSet and a loaded image may need it. A label marks the pins that only ImageSets need.
+/// </remarks>
 public sealed class ImagePins(ContainerdClient client)
 {
-    private const string Prefix = "peili.invalid/pinned:";
+    /// <summary>The names of all pins begin with this.</summary>
+    public const string Prefix = "peili.invalid/pinned:";
+
+    /// <summary>The label of a pin that only ImageSets need.</summary>
+    public const string ImageSetLabel = "peili.dev/pinned-for-imageset";
 
     private readonly ImageRecords _records = new(client);
 
@@ -22,18 +29,33 @@ public sealed class ImagePins(ContainerdClient client)
     /// <summary>Returns the name of the pin of a manifest or index.</summary>
     public static string NameOf(Digest target) => Prefix + target.Hex;
 
-    /// <summary>Lists the targets of the pins, and whether each still has its label.</summary>
+    /// <summary>Returns true for a pin that only ImageSets need.</summary>
+    public static bool IsForImageSet(Image record) => IsPin(record) && record.Labels.ContainsKey(ImageSetLabel);
+
+    /// <summary>Lists the targets of the pins of loaded images, and whether each still has its label.</summary>
     public async Task<IReadOnlyDictionary<Digest, bool>> ListAsync(CancellationToken cancellationToken)
     {
         var images = await _records.ListByPrefixAsync(Prefix, cancellationToken);
-        return images.Where(image => image.Name == NameOf(image.Target.Digest))
+        return images.Where(image => IsPin(image) && !IsForImageSet(image))
             .ToDictionary(image => image.Target.Digest, image => image.Labels.GetValueOrDefault(CriLabels.Pinned) == CriLabels.PinnedValue);
     }
 
-    /// <summary>Pins an image.</summary>
+    /// <summary>Pins a loaded image. It takes over the pin of an ImageSet.</summary>
     public Task PinAsync(Descriptor target, CancellationToken cancellationToken)
     {
         var labels = new Dictionary<string, string>(StringComparer.Ordinal) { [CriLabels.Pinned] = CriLabels.PinnedValue };
+        string[] fields = [$"labels.{CriLabels.Pinned}", $"labels.{ImageSetLabel}"];
+        return _records.PutAsync(new Image(NameOf(target.Digest), target, labels), fields, cancellationToken);
+    }
+
+    /// <summary>Pins the copy of an ImageSet. An existing pin keeps its owner.</summary>
+    public Task PinForImageSetAsync(Descriptor target, CancellationToken cancellationToken)
+    {
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            [CriLabels.Pinned] = CriLabels.PinnedValue,
+            [ImageSetLabel] = "true",
+        };
         return _records.PutAsync(new Image(NameOf(target.Digest), target, labels), [$"labels.{CriLabels.Pinned}"], cancellationToken);
     }
 
@@ -81,12 +103,15 @@ public sealed class ImagePins(ContainerdClient client)
         }
 
         await DeleteLeasesAsync(cancellationToken);
-        var pins = await ListAsync(cancellationToken);
-        foreach (var target in pins.Keys)
+        var records = await _records.ListByPrefixAsync(Prefix, cancellationToken);
+        var pins = records.Where(IsPin).ToList();
+        foreach (var pin in pins)
         {
-            await RemoveAsync(NameOf(target), cancellationToken);
+            await RemoveAsync(pin.Name, cancellationToken);
         }
 
         return pins.Count;
     }
+
+    private static bool IsPin(Image record) => record.Name == NameOf(record.Target.Digest);
 }

@@ -36,6 +36,21 @@ public sealed class LayerUnpacker(ContainerdClient client, string snapshotter, b
         }
     }
 
+    /// <summary>Returns the disk space of the layer's snapshot in bytes; null if there is no snapshot.</summary>
+    public async Task<long?> MeasureAsync(ImageLayer layer, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(layer);
+        try
+        {
+            var usage = await _snapshots.UsageAsync(RequestOf($"{layer.ChainId}"), client.SlowCall(lease: null, cancellationToken));
+            return usage.Size;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// Unpacks a layer from the content store onto its parent's snapshot. containerd trusts the name of a snapshot, and no pull repairs a
     /// wrong one. So the snapshot gets its name last, after the diffID has matched. If this process dies, the lease holds the remains.

@@ -43,6 +43,7 @@ public sealed class AgentCallTests(SharedControlPlane shared)
             await StatusAsync(scene, status => status.Images is [{ Nodes: Nodes }]);
             await Eventually.IsTrueAsync(() => agents.TrueForAll(agent => agent.Watched.Images is [Listed]), "every agent has its list");
             agents.ShouldAllBe(agent => agent.Watched.SelectsWorkloads);
+            await Eventually.IsTrueAsync(() => agents.Count(agent => agent.Pinned.Digests.Count > 0) == 2, "two nodes pin their copy");
             await WaitForReportsAsync(scene, agents);
 
             // No periodic query becomes due.

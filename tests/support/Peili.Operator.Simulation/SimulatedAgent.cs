@@ -74,6 +74,12 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The images that it was asked to stage.</summary>
     public StageRequest Staged { get; set; } = new();
 
+    /// <summary>The copies that it was asked to pin.</summary>
+    public PinRequest Pinned { get; set; } = new();
+
+    /// <summary>The reason why it refuses every pin; null if it refuses none.</summary>
+    public string? PinRefusal { get; set; }
+
     /// <summary>The images that its node has, and a digit that their digests consist of.</summary>
     public ConcurrentDictionary<string, char> Images { get; } = new();
 
@@ -201,6 +207,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         }
 
         ReportImages(reply);
+        ReportPins(reply);
         if (request.WantsInventory)
         {
             reply.Inventory = HasTooManyImages ? new Inventory { TooLarge = true } : ReadInventory(request.KnownInventory);
@@ -235,6 +242,16 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         }).DistinctBy(image => image.Name, StringComparer.Ordinal));
         inventory.Version = BitConverter.ToUInt64(SHA256.HashData(inventory.ToByteArray()));
         return inventory.Version == known ? new Inventory { Version = known } : inventory;
+    }
+
+    private void ReportPins(StatusReply reply)
+    {
+        var pinned = Pinned;
+        reply.Pinning = new PinningStatus { Version = pinned.Version };
+        if (PinRefusal is { } reason)
+        {
+            reply.Pinning.Refusals.AddRange(pinned.Digests.Select(digest => new PinRefusal { Digest = digest, Reason = reason }));
+        }
     }
 
     private void ReportImages(StatusReply reply)

@@ -210,6 +210,9 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             case AgentMethods.Stage:
                 agent.Change(each => each.Staged = StageRequest.Parser.ParseFrom(body));
                 return new StageReply();
+            case AgentMethods.Pin:
+                agent.Change(each => each.Pinned = PinRequest.Parser.ParseFrom(body));
+                return new PinReply();
             case AgentMethods.Load:
                 agent.Change(each => each.Load(LoadRequest.Parser.ParseFrom(body)));
                 return new LoadReply();

@@ -4,7 +4,7 @@ using Peili.Containerd;
 namespace Peili.NodeAgent.Features.ImageSets;
 
 /// <summary>Describes the images of this node for the operator: digest, size and the state of their layers. Thread-safe.</summary>
-internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
+internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler, WorkingTags tags)
 {
     private readonly Lock _lock = new();
     private ImageStoreSnapshot? _snapshot;
@@ -14,13 +14,15 @@ internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
     private Dictionary<(Digest Target, long Size), (LayerState? Layers, EntryGap Gap)> _states = [];
 
     /// <summary>Returns an image by containerd's name; null if the snapshot does not have it.</summary>
-    public (Digest Target, long Size, LayerState Layers, EntryGap Gap)? Find(ImageStoreSnapshot snapshot, string name)
+    public (Digest Target, long Size, LayerState Layers, EntryGap Gap, Digest? Foreign)? Find(ImageStoreSnapshot snapshot, string name)
     {
         if (!snapshot.TryResolve(name, out var target))
         {
             return null;
         }
 
+        // The operator would take the other image for the one that the tag now stands for.
+        target = tags.FindReplaced(snapshot, name) ?? target;
         lock (_lock)
         {
             if (snapshot != _snapshot)
@@ -37,7 +39,7 @@ internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
                 _states[(target, size)] = state;
             }
 
-            return (target, size, state.Layers ?? filler.StateOf(name), state.Gap);
+            return (target, size, state.Layers ?? filler.StateOf(name), state.Gap, tags.FindForeign(name));
         }
     }
 

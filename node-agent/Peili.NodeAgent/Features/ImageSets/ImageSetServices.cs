@@ -1,4 +1,6 @@
+using Peili.AgentApi;
 using Peili.Hosting;
+using Peili.NodeAgent.Features.ImageSets.Pinning;
 using Peili.NodeAgent.Features.ImageSets.Staging;
 using Peili.NodeAgent.Features.Placing;
 using Peili.NodeAgent.Mirror.Node.Disk;
@@ -6,11 +8,12 @@ using Peili.NodeAgent.Status.Control;
 
 namespace Peili.NodeAgent.Features.ImageSets;
 
-/// <summary>ImageSets: reports the node's images, fetches their missing layers, and unpacks images before their pull.</summary>
+/// <summary>ImageSets: reports the node's images, fetches missing layers, pins copies, and unpacks images before a pull.</summary>
 internal static class ImageSetServices
 {
     public static void AddImageSets(this IServiceCollection services)
     {
+        services.AddSingleton<WorkingTags>();
         services.AddSingleton<LayerFiller>();
         services.AddReconciler<LayerFiller, PulledImage>("layer filler");
 
@@ -22,6 +25,15 @@ internal static class ImageSetServices
         services.AddAlias<IDiskTenant, ImageStager>();
         services.AddReconciler<ImageStager, ListedImage>("staging");
         services.AddSingleton<IMetricsSource, StagingMetrics>();
+
+        services.AddSingleton<PinBudget>();
+        services.AddSingleton<PinnedCopies>();
+        services.AddReconciler<PinnedCopies, WantedPin>("pinning");
+        services.AddSingleton<IStatusSource, PinningReport>();
+        services.AddSingleton(provider => ControlMethod.Create(
+            AgentMethods.Pin, AgentMethods.MaxWatchRequest, PinRequest.Parser, provider.GetRequiredService<PinnedCopies>().Pin));
+        services.AddSingleton(provider =>
+            new ReleaseStep("the pins of ImageSets", provider.GetRequiredService<PinnedCopies>().ReleaseAllAsync));
 
         services.AddSingleton<HeldImages>();
         services.AddSingleton<InventoryReport>();

@@ -106,6 +106,7 @@ internal sealed class InventoryReport(ImageStoreWatcher watcher, HeldImages imag
             Layers = image.Layers,
             LacksFirstEntry = image.Gap == EntryGap.FirstEntry,
             LacksOtherEntry = image.Gap == EntryGap.OtherEntry,
+            ForeignDigest = image.Foreign?.ToString() ?? "",
         };
     }
 }

@@ -18,6 +18,7 @@ internal sealed partial class LayerFiller(
     ILayerKeeper keeper,
     ImageSetLayers imageSets,
     RegistryPolicy policy,
+    WorkingTags tags,
     ILogger<LayerFiller> logger) : ImageList<PulledImage>
 {
     private volatile List<ImageReference> _wanted = [];
@@ -30,7 +31,7 @@ internal sealed partial class LayerFiller(
     /// <summary>The image of the last attempt.</summary>
     private PulledImage? _started;
 
-    public override string Holds => "the labels that keep layers";
+    public override string Holds => "the tags and layers of ImageSets";
 
     public override bool IsIdle => _wanted.Count == 0;
 
@@ -39,6 +40,7 @@ internal sealed partial class LayerFiller(
     {
         List<ImageReference> wanted = [.. names.Select(ImageReference.ParseStored).OfType<ImageReference>()];
         imageSets.SetRepositories(wanted.Select(image => image.QualifiedRepository).Concat(furtherRepositories));
+        tags.SetImages(names);
         _wanted = wanted;
         Changed.Set();
     }
@@ -58,6 +60,8 @@ internal sealed partial class LayerFiller(
             _ => LayerState.NoSource,
         };
     }
+
+    public override Task UpdateHoldsAsync(CancellationToken cancellationToken) => tags.RestoreAsync(cancellationToken);
 
     public override IReadOnlyList<PulledImage> ListMissing()
     {

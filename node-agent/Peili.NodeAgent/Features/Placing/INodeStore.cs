@@ -51,10 +51,14 @@ internal interface INodeStore
     /// <summary>Adds a snapshot and its parents to a lease. The snapshot need not exist yet.</summary>
     Task LeaseSnapshotAsync(string lease, string snapshotter, Digest chainId, CancellationToken cancellationToken);
 
-    /// <summary>Lists the targets of the pins, and whether each still has its label.</summary>
+    /// <summary>Lists the targets of the pins of loaded images, and whether each still has its label.</summary>
     Task<IReadOnlyDictionary<Digest, bool>> ListPinsAsync(CancellationToken cancellationToken);
 
+    /// <summary>Pins a loaded image. It takes over the pin of an ImageSet.</summary>
     Task PinAsync(Descriptor target, CancellationToken cancellationToken);
+
+    /// <summary>Pins the copy of an ImageSet. An existing pin keeps its owner.</summary>
+    Task PinForImageSetAsync(Descriptor target, CancellationToken cancellationToken);
 
     /// <summary>Asks containerd for the target of a name; null if there is no such image.</summary>
     Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken);

@@ -10,6 +10,7 @@ namespace Peili.NodeAgent.Features.Placing;
 /// ImageSets: LayerFiller       of ImageSets, pulled    LabelHold   peers
 /// Bootstrap: BootstrapLayers   for new nodes, pulled   LabelHold   peers, then the registry
 /// ImageSets: ImageStager       not pulled yet          LeaseHold   peers; containerd unpacks each layer
+/// ImageSets: PinnedCopies      copies, pulled          a pin       none
 /// LoadedImages: LoadedCopies   loaded                  PinHold     peers
 /// </code>
 /// A list has one attempt at a time. <see cref="BlobFetcher"/> moves its bytes, and NodeDisk grants its space.

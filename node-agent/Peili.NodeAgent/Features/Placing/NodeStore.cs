@@ -56,6 +56,9 @@ internal sealed class NodeStore(AgentOptions options, ContainerdClient container
 
     public Task PinAsync(Descriptor target, CancellationToken cancellationToken) => _pins.PinAsync(target, cancellationToken);
 
+    public Task PinForImageSetAsync(Descriptor target, CancellationToken cancellationToken) =>
+        _pins.PinForImageSetAsync(target, cancellationToken);
+
     public Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken) =>
         containerd.GetImageTargetAsync(name, cancellationToken);
 

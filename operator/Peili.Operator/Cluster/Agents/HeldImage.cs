@@ -13,8 +13,12 @@ internal sealed record HeldImage(string Name, string Digest, long Size, LayerSta
     /// <summary>What it lacks of the other entries for its platform. Only an inventory reports that.</summary>
     public EntryGap Gap { get; init; }
 
+    /// <summary>The image of another platform from which the agent has last moved the tag back; empty if there is none.</summary>
+    public string ForeignDigest { get; init; } = "";
+
     public static HeldImage Of(InventoryImage image) => new(image.Name, image.Digest, image.Size, image.Layers)
     {
+        ForeignDigest = image.ForeignDigest,
         Gap = image switch
         {
             { LacksFirstEntry: true } => EntryGap.FirstEntry,

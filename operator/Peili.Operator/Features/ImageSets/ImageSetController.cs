@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Controllers;
@@ -28,6 +29,7 @@ internal sealed class ImageSetController(
     WatchedImages watched,
     WatchRequests watchRequests,
     StageRequests staging,
+    PinRequests pins,
     WorkloadCache workloads,
     AgentPoller poller,
     AgentAddresses addresses,
@@ -68,13 +70,16 @@ internal sealed class ImageSetController(
             return null;
         }
 
-        if (await watched.TellAsync(cancellationToken))
+        var hasNews = await watched.TellAsync(cancellationToken);
+        hasNews |= pins.ReadReports();
+        if (hasNews)
         {
             EnqueueAll();
         }
 
         registryOnly.Expire((set, node) => cache.Pods.Items.ContainsKey(new NamespacedName(options.Namespace, PullPod.NameOf(set, node))));
         var retryAfter = await staging.SendAsync(cancellationToken);
+        var retryPinsAfter = await pins.SendAsync(cancellationToken);
         var program = new NamespacedName(options.Namespace, PullPod.ProgramName);
         if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program)
             && !cache.Pods.Items.Values.Any(PullPod.UsesProgram))
@@ -82,7 +87,7 @@ internal sealed class ImageSetController(
             await writer.DeleteAsync(Kinds.ConfigMap, program, cancellationToken);
         }
 
-        return _active.Count > 0 || !registryOnly.IsEmpty || retryAfter is not null ? Period : null;
+        return _active.Count > 0 || !registryOnly.IsEmpty || (retryAfter ?? retryPinsAfter) is not null ? Period : null;
     }
 
     public async Task<ReconciliationResult<ImageSet>> ReconcileAsync(ImageSet set, CancellationToken cancellationToken)
@@ -95,6 +100,7 @@ internal sealed class ImageSetController(
         set = _written.Complete(set);
         if (ImageSetValidation.Validate(set) is { Count: > 0 } errors)
         {
+            pins.Set(set.Key.Name, ReadOnlySet<(string, string)>.Empty);
             Stop(set.Key.Name);
             await KeepStatusAsync(set, SetStatusReport.Of(set, errors, time.GetUtcNow()), cancellationToken);
             return ReconciliationResult<ImageSet>.Success(set);
@@ -116,6 +122,7 @@ internal sealed class ImageSetController(
     {
         _histories.Remove(set.Key.Name);
         _written.Remove(set.Key.Name);
+        pins.Remove(set.Key.Name);
         Stop(set.Key.Name);
         return Task.FromResult(ReconciliationResult<ImageSet>.Success(set));
     }
@@ -153,6 +160,11 @@ internal sealed class ImageSetController(
         // The status comes first: whoever waits for a reason has it before the pod that showed it is gone.
         await KeepStatusAsync(set, actions.Status, cancellationToken);
         _histories[set.Key.Name] = actions.History;
+        if (actions.Pins is { } chosen && pins.Set(set.Key.Name, chosen))
+        {
+            queue.AddSoon(ControllerQueue.SharedKey);
+        }
+
         watchRequests.SetIncoming(set.Key.Name, actions.ListIncoming());
         await watchRequests.SendAsync(actions.Create.Select(pod => pod.Node), cancellationToken);
         staging.Set(set.Key.Name, actions.History.Staged);
@@ -184,6 +196,7 @@ internal sealed class ImageSetController(
         {
             Now = time.GetUtcNow(),
             Staging = staging,
+            Pins = pins,
             Mirrors = [.. cache.Mirrors.Items.Values],
             StartupTaint = options.StartupTaint,
             WorkloadProblem = problem,

@@ -89,6 +89,10 @@ internal static class ImageSetReasons
     /// <remarks>Change <c>spec.registries</c> or <c>spec.filters</c> of the RegistryMirror, or take the image out of the set.</remarks>
     public const string CopiesNotMirrored = nameof(CopiesNotMirrored);
 
+    /// <summary>Too few holders <see href="../images.md#copies">pin</see> an image, so kubelet may delete it.</summary>
+    /// <remarks>The message has the cause. Free disk space, select nodes with larger disks, or upgrade containerd.</remarks>
+    public const string NotPinned = nameof(NotPinned);
+
     /// <summary>Admission renames an image in the set's pods, but not in the workload's. The copies have the wrong name.</summary>
     /// <remarks>Restart a workload that is older than the policy. Or exempt the operator's namespace, and create the set again.</remarks>
     public const string CopiesRenamed = nameof(CopiesRenamed);
@@ -96,8 +100,14 @@ internal static class ImageSetReasons
     /// <summary>No pod of a selected workload has run this image yet, so the set does not pull it.</summary>
     public const string AwaitingPod = nameof(AwaitingPod);
 
-    /// <summary>The credentials of the set cannot pull this image of a workload.</summary>
-    /// <remarks>Add a Secret to <c>spec.imagePullSecrets</c>.</remarks>
+    /// <summary>
+    /// The credentials of the set cannot pull this image of a workload. <c>Ready</c> is false while that keeps the image below
+    /// <c>spec.copies</c>.
+    /// </summary>
+    /// <remarks>
+    /// Add a Secret to <c>spec.imagePullSecrets</c>. After a 404, the image may instead be
+    /// <see href="../images.md#deleted-images">deleted</see>.
+    /// </remarks>
     public const string PullDenied = nameof(PullDenied);
 
     /// <summary>All ImageSets together have more images than the agents watch.</summary>

@@ -14,6 +14,7 @@ internal static class ImageSetServices
         services.AddSingleton<WatchRequests>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<StageRequests>();
+        services.AddSingleton<PinRequests>();
         services.AddSingleton<RegistryOnlyPulls>();
         services.AddSingleton<PullPodAdmission>();
         services.AddSingleton<PullPodCreator>();

@@ -98,7 +98,7 @@ internal sealed class PullOutcomes
                 _history.BackOff(node, result.Image, Seen.Now);
                 TakeRefusal(image, result);
             }
-            else if (Accept(node, image) is var (reason, message))
+            else if (Accept(node, image, result.ImageId) is var (reason, message))
             {
                 Fail(node, result with { Reason = reason, Message = message });
                 _history.BackOff(node, result.Image, Seen.Now);
@@ -151,7 +151,7 @@ internal sealed class PullOutcomes
     }
 
     /// <summary>Takes a pull that the kubelet has completed. Returns the reason if it does not count.</summary>
-    private (string Reason, string Message)? Accept(Node node, int image)
+    private (string Reason, string Message)? Accept(Node node, int image, string imageId)
     {
         var before = _images[image];
         if (Seen.DigestOn(node.Name, image) is not { } digest)
@@ -162,6 +162,13 @@ internal sealed class PullOutcomes
         if (Seen.HasUnusable(node, image))
         {
             return (PullResult.PlatformMissing, $"{digest} has no image for {node.Platform}");
+        }
+
+        // The agent has moved the tag back, so the node's digest is not the one that was pulled.
+        if (Seen.Watched.Find(node.Name, Seen.ReferenceOf(image)) is { ForeignDigest: [_, ..] foreign }
+            && imageId.EndsWith(foreign, StringComparison.Ordinal))
+        {
+            return (PullResult.PlatformMissing, $"{foreign} has no image for {node.Platform}");
         }
 
         if (_history.Pods[node.Name].ByDigest.ContainsKey(before.Name) && before.Digest.Length > 0)

@@ -156,7 +156,7 @@ internal static class PullPod
 
         // Whatever became of the program: the kubelet pulls before it creates a container.
         { Terminated: not null } or { Running: not null } or { Waiting.Reason: "CreateContainerConfigError" or "CreateContainerError" or "RunContainerError" or "CrashLoopBackOff" } =>
-            new PullResult(image, IsPulled: true),
+            new PullResult(image, IsPulled: true) { ImageId = container.ImageID ?? "" },
 
         // Other pods have used up kubelet's pull rate. It tries again by itself.
         { Waiting.Message: { } error } when error.Contains("pull QPS exceeded", StringComparison.Ordinal) => new(image, IsPulled: false),

@@ -13,6 +13,9 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     public const string PodRefused = "PodRefused";
     public const string PullDenied = "PullDenied";
 
+    /// <summary>The pulled image with its digest, as kubelet reports it; empty if it does not.</summary>
+    public string ImageId { get; init; } = "";
+
     /// <summary>What the failure says about other nodes.</summary>
     public FailureKind Kind => Reason switch
     {

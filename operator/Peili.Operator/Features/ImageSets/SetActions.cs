@@ -20,6 +20,9 @@ internal sealed record SetActions(ImageSetStatus Status, PullHistory History)
     /// <summary>The pods to create.</summary>
     public IReadOnlyList<(Node Node, IReadOnlyList<string> Images)> Create { get; init; } = [];
 
+    /// <summary>The digests that nodes are to pin; null if the earlier ones stay.</summary>
+    public IReadOnlySet<(string Node, string Digest)>? Pins { get; init; }
+
     /// <summary>Returns the references that nodes are staging or pulling, by node.</summary>
     public ILookup<string, string> ListIncoming()
     {

@@ -40,6 +40,9 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>What the agents stage; null if none can.</summary>
     public INodeStaging? Staging { get; init; }
 
+    /// <summary>What keeps nodes from pinning; null if pins are not planned.</summary>
+    public INodePins? Pins { get; init; }
+
     /// <summary>The key of the operator's additional startup taint; null for none.</summary>
     public string? StartupTaint { get; init; }
 

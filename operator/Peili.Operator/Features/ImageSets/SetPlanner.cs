@@ -47,8 +47,10 @@ internal static class SetPlanner
             }
         }
 
-        return new SetActions(SetStatusReport.Of(seen, history, busy), history)
+        var pins = new PinPlan(seen);
+        return new SetActions(SetStatusReport.Of(seen, history, pins, busy), history)
         {
+            Pins = pins.Pins,
             Events = stages.GivenUp is { } note ? [.. outcomes.Events, (false, "StagingSkipped", note)] : outcomes.Events,
             Ask = outcomes.Unreported,
             Delete = [.. standing[true]],

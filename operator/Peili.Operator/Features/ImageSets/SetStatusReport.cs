@@ -38,7 +38,7 @@ internal static class SetStatusReport
     }
 
     /// <summary>The status as nodes and pulls are.</summary>
-    public static ImageSetStatus Of(SetObservation seen, PullHistory history, int pulling)
+    public static ImageSetStatus Of(SetObservation seen, PullHistory history, PinPlan pins, int pulling)
     {
         var failures = history.Failures
             .Select(each => (Node: seen.FindNode(each.Key.Node)!, Image: seen.PositionOf(each.Key.Image), Failure: each.Value))
@@ -48,7 +48,7 @@ internal static class SetStatusReport
         var lost = new LostCopies(seen, history);
         var images = Shorten(seen.Images.Select((image, position) => newest.TryGetValue(position, out var last)
             ? image with { Reason = last.Failure.Reason, Message = $"{last.Node.Name}: {last.Failure.Message}" }
-            : WithoutFailure(seen, position, lost, history))
+            : WithoutFailure(seen, position, lost, pins, history))
             .Select((image, position) => image with { Nodes = seen.CountsOf(position).Copies }));
         seen = seen with { Images = images };
         var failed = failures.DistinctBy(each => each.Node.Name, StringComparer.Ordinal).Count();
@@ -69,7 +69,7 @@ internal static class SetStatusReport
                 seen.Set,
                 seen.Now,
                 ReadyOf(seen, ready, problem),
-                DegradedOf(seen, problem),
+                DegradedOf(seen, problem, pins.Describe()),
                 images.Length == 0 && seen.Set.Spec.Workloads is null
                     ? (Stalled, "True", "NoImages", NoImages)
                     : (Stalled, "False", "Accepted", "The spec is valid.")),
@@ -77,13 +77,18 @@ internal static class SetStatusReport
     }
 
     private static (string Type, string Status, string Reason, string Message) DegradedOf(
-        SetObservation seen, (string Reason, string Message)? problem)
+        SetObservation seen, (string Reason, string Message)? problem, string? unpinned)
     {
         var uncovered = UncoveredPlatforms.Describe(seen);
-        var notes = string.Join(' ', new[] { uncovered, PartialIndexes.Describe(seen) }.OfType<string>());
+        var notes = string.Join(' ', new[] { unpinned, uncovered, PartialIndexes.Describe(seen) }.OfType<string>());
         if ((problem ?? WarningOf(seen)) is var (reason, message))
         {
             return (Degraded, "True", reason, $"{message} {notes}".TrimEnd());
+        }
+
+        if (unpinned is not null)
+        {
+            return (Degraded, "True", ImageSetReasons.NotPinned, notes);
         }
 
         if (notes.Length == 0)
@@ -98,7 +103,7 @@ internal static class SetStatusReport
     private static (string Reason, string Message)? ProblemOf(SetObservation seen)
     {
         var first = seen.WorkloadProblem ?? seen.Images.Index()
-            .Where(image => image.Item.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied))
+            .Where(image => image.Item.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied or ImageSetReasons.NotPinned))
             .Select(image => ((string, string)?)(image.Item.Reason, Describe(seen, image.Index))).FirstOrDefault();
         return RefusedImages.Describe(seen) is { } refusals
             ? (first?.Reason ?? PullResult.PullDenied, $"{first?.Message} {refusals}".TrimStart())
@@ -193,7 +198,7 @@ internal static class SetStatusReport
         && ((seen.ShortageOf(image, node.Platform) > 0 && !seen.Has(node, image))
             || (failure.Kind is FailureKind.Shared or FailureKind.Platform && (seen.IsCheckDue(image) || seen.NeedsPermission(image))));
 
-    private static ImageStatus WithoutFailure(SetObservation seen, int position, LostCopies lost, PullHistory history)
+    private static ImageStatus WithoutFailure(SetObservation seen, int position, LostCopies lost, PinPlan pins, PullHistory history)
     {
         var (image, nodes) = (seen.Images[position], seen.Copies - seen.ShortageOf(position));
         if (seen.Watched.IsLeftOut(seen.ReferenceOf(position)))
@@ -219,9 +224,16 @@ internal static class SetStatusReport
 
         // What the last leader knew stands until a pull ends. So does a failure that was not its node's fault.
         var isOfPull = !LostCopies.IsReason(image.Reason) && !MissingLayers.IsReason(image.Reason)
-            && image.Reason is not ("" or SetImages.AwaitingPod or SetImages.TooManyImages);
+            && image.Reason is not ("" or SetImages.AwaitingPod or SetImages.TooManyImages or ImageSetReasons.NotPinned);
         var stands = isOfPull && nodes < Math.Min(seen.Copies, seen.Nodes.Count) && history.IsUnresolved(image.Name);
-        return stands ? image : image with { Reason = "", Message = "" };
+        if (stands)
+        {
+            return image;
+        }
+
+        return pins.Describe(position) is { } unpinned
+            ? image with { Reason = ImageSetReasons.NotPinned, Message = unpinned }
+            : image with { Reason = "", Message = "" };
     }
 
     private static string SizeOf(SetObservation seen)

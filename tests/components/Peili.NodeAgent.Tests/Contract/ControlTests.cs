@@ -145,7 +145,7 @@ public sealed class ControlTests : IDisposable
         string[] methods =
         [
             AgentMethods.Status, AgentMethods.Members, AgentMethods.SetNode, AgentMethods.Acquire, AgentMethods.Release,
-            AgentMethods.Watch, AgentMethods.Stage, AgentMethods.Load,
+            AgentMethods.Watch, AgentMethods.Stage, AgentMethods.Pin, AgentMethods.Load,
         ];
 
         foreach (var method in methods)

@@ -44,7 +44,7 @@ internal sealed class CriClient : IDisposable
     {
         var request = new ImageStatusRequest { Image = Spec(reference) };
         var response = await _images.ImageStatusAsync(request, Options(cancellationToken));
-        return response.Image is { } image ? new ImageStatus(image.Id, [.. image.RepoTags], [.. image.RepoDigests]) : null;
+        return response.Image is { } image ? new ImageStatus(image.Id, [.. image.RepoTags], [.. image.RepoDigests], image.Pinned) : null;
     }
 
     internal async Task RemoveAsync(string reference, CancellationToken cancellationToken) =>

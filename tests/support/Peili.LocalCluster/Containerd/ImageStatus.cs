@@ -4,4 +4,5 @@ namespace Peili.LocalCluster.Containerd;
 /// <param name="Id">The digest of its configuration.</param>
 /// <param name="Tags">Its names by tag.</param>
 /// <param name="Digests">Its names by digest.</param>
-public sealed record ImageStatus(string Id, IReadOnlyList<string> Tags, IReadOnlyList<string> Digests);
+/// <param name="IsPinned">True if kubelet's garbage collection skips it.</param>
+public sealed record ImageStatus(string Id, IReadOnlyList<string> Tags, IReadOnlyList<string> Digests, bool IsPinned);

@@ -27,6 +27,9 @@ internal sealed class ContainerdUnpacker(
     public Task<bool> IsUnpackedAsync(ImageLayer layer, CancellationToken cancellationToken) =>
         CreateUnpacker().IsUnpackedAsync(layer, cancellationToken);
 
+    public Task<long?> MeasureAsync(string snapshotter, ImageLayer layer, CancellationToken cancellationToken) =>
+        new LayerUnpacker(containerd, snapshotter, syncsFileSystem: false).MeasureAsync(layer, cancellationToken);
+
     public Task<long> UnpackAsync(ImageLayer layer, string lease, CancellationToken cancellationToken) =>
         CreateUnpacker().UnpackAsync(layer, lease, cancellationToken);
 

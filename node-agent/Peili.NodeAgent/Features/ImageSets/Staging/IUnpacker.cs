@@ -17,6 +17,9 @@ internal interface IUnpacker
     /// <summary>Returns true if the layer's snapshot exists. Only a lease keeps it so.</summary>
     Task<bool> IsUnpackedAsync(ImageLayer layer, CancellationToken cancellationToken);
 
+    /// <summary>Returns the disk space of the layer's snapshot in any snapshotter; null if there is no snapshot.</summary>
+    Task<long?> MeasureAsync(string snapshotter, ImageLayer layer, CancellationToken cancellationToken);
+
     /// <summary>Unpacks a layer of the content store onto its parent's snapshot. Returns the disk space of the new snapshot.</summary>
     /// <exception cref="InvalidDataException">The layer does not have its diffID.</exception>
     Task<long> UnpackAsync(ImageLayer layer, string lease, CancellationToken cancellationToken);

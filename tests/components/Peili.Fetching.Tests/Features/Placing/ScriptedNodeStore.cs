@@ -36,6 +36,9 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
 
     public IReadOnlyList<string> ContainerImages { get; set; } = [];
 
+    /// <summary>The size of a pulled layer's snapshot, as a multiple of its blob; null if pulls unpack nothing.</summary>
+    public long? PulledSnapshotRatio { get; set; } = 1;
+
     public bool IsPulling { get; set; }
 
     /// <summary>While true, the deletion of a lease fails.</summary>
@@ -135,11 +138,21 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     {
         ImageReads++;
         return Task.FromResult<IReadOnlyDictionary<Digest, bool>>(
-            _images.Where(image => image.Key == ImagePins.NameOf(image.Value)).ToDictionary(image => image.Value, _ => true));
+            _images.Where(image => image.Key == ImagePins.NameOf(image.Value) && !_labels.ContainsKey(image.Key))
+                .ToDictionary(image => image.Value, _ => true));
     }
 
-    public Task PinAsync(Descriptor target, CancellationToken cancellationToken) =>
-        TagAsync(ImagePins.NameOf(target.Digest), target, cancellationToken);
+    public Task PinAsync(Descriptor target, CancellationToken cancellationToken)
+    {
+        _labels.Remove(ImagePins.NameOf(target.Digest));
+        return TagAsync(ImagePins.NameOf(target.Digest), target, cancellationToken);
+    }
+
+    public Task PinForImageSetAsync(Descriptor target, CancellationToken cancellationToken)
+    {
+        var pin = new Image(ImagePins.NameOf(target.Digest), target, new Dictionary<string, string> { [ImagePins.ImageSetLabel] = "true" });
+        return _images.ContainsKey(pin.Name) ? Task.CompletedTask : PutImageAsync(pin, cancellationToken);
+    }
 
     public Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken)
     {
@@ -176,6 +189,9 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
 
     public Task<bool> IsUnpackedAsync(ImageLayer layer, CancellationToken cancellationToken) =>
         Task.FromResult(_unpacked.ContainsKey(layer.ChainId));
+
+    public Task<long?> MeasureAsync(string snapshotter, ImageLayer layer, CancellationToken cancellationToken) =>
+        Task.FromResult(layer.Blob.Size * PulledSnapshotRatio);
 
     public async Task<long> UnpackAsync(ImageLayer layer, string lease, CancellationToken cancellationToken)
     {

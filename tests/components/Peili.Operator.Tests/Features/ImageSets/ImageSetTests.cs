@@ -55,6 +55,45 @@ public sealed class ImageSetTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task Pins_outlast_the_operator_go_under_disk_pressure_and_end_with_their_set()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await using var kubelets = new SimulatedKubelets(scene.Client, scene.Agents);
+        kubelets.Registry[Image] = '1';
+        await scene.ApplyAsync("default");
+        SimulatedAgent[] agents = [await scene.AddNodeAsync("a"), await scene.AddNodeAsync("b")];
+        await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray(Image), ["copies"] = 2 });
+        await PinningAsync("a", "b");
+
+        // The last request of an agent is a new object after any call.
+        var request = agents[1].Pinned;
+        await scene.StopOperatorAsync();
+        await scene.StartOperatorAsync();
+        await scene.KubectlAsync("taint", "node", "a", "node.kubernetes.io/disk-pressure:NoSchedule");
+        await DegradedAsync($"{Image} on a: the node has DiskPressure.");
+        await PinningAsync("b");
+        agents[1].Pinned.ShouldBeSameAs(request);
+
+        agents[0].Change(agent => agent.PinRefusal = "no room");
+        await scene.KubectlAsync("taint", "node", "a", "node.kubernetes.io/disk-pressure-");
+        await DegradedAsync($"{Image} on a: no room.");
+
+        agents[0].Change(agent => agent.Differs = reply => reply.Pinning = null);
+        await DegradedAsync($"{Image} on a: the agent is not upgraded yet.");
+
+        agents[0].Change(agent => agent.Differs = null);
+        await scene.KubectlAsync("delete", "imageset", "test");
+        await PinningAsync();
+
+        Task PinningAsync(params string[] nodes) => Eventually.IsTrueAsync(
+            () => agents.Where(agent => agent.Pinned.Digests.Count > 0).Select(agent => agent.Node).SequenceEqual(nodes),
+            $"the pins are on [{string.Join(", ", nodes)}]");
+
+        Task DegradedAsync(string ending) => StatusAsync(scene, status => status.Conditions.Any(condition =>
+            condition is { Type: "Degraded", Status: "True" } && condition.Message.EndsWith(ending, StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task What_fails_is_named_and_stops_nothing_else_and_a_tag_that_moves_is_followed()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

@@ -13,7 +13,7 @@ namespace Peili.Operator.Tests.Features.ImageSets;
 /// the worst real ones: containerd 2 stores a tag before it finds that the platform is missing, and in an outage an agent answers
 /// with the node's own image, or with that of any peer.
 /// </summary>
-internal sealed class ModelCluster : INodeImages, INodeStaging
+internal sealed class ModelCluster : INodeImages, INodeStaging, INodePins
 {
     public const string Tag = "registry.test/app:1";
 
@@ -78,6 +78,12 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     public ImageSetStatus Status => _set.Status!;
 
+    /// <summary>The digests that nodes are asked to pin.</summary>
+    public IReadOnlySet<(string Node, string Digest)> Pins { get; private set; } = new HashSet<(string, string)>();
+
+    /// <summary>If true, kubelet completes the pull of an image for another platform, as for a manifest without an index.</summary>
+    public bool PullsAnyPlatform { get; set; }
+
     public List<string> Events { get; } = [];
 
     /// <summary>The number of pods that there ever were.</summary>
@@ -96,6 +102,9 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     /// <summary>Records that admission has renamed the set's only image in the set's pods.</summary>
     public void AdmitAs(string reference) =>
         _set = _set with { Status = Status with { Images = [Status.Images.Single() with { AdmittedAs = reference }] } };
+
+    /// <summary>Lets the tag stand for an earlier image again.</summary>
+    public void MoveTagBack(ModelImage image) => Published = image;
 
     public void RestartOperator() => _history = new PullHistory();
 
@@ -176,6 +185,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         ? new HeldImage(image, held.Digest, 3_000_000, found.Runs(image) ? found.Layers : LayerState.PlatformMissing)
         {
             Gap = found.Gap,
+            ForeignDigest = found.ForeignDigest,
         }
         : null;
 
@@ -188,6 +198,10 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         Find(node) is { Staging: not ModelStaging.NeverConfirms } found && found.Staged.TryGetValue(reference, out var state)
             ? state
             : null;
+
+    string? INodePins.ObstacleOf(Node node) => Find(node.Name).PinObstacle;
+
+    string? INodePins.RefusalOf(string node, string digest) => Pins.Contains((node, digest)) ? Find(node).PinRefusal : null;
 
     private static ContainerState Error(string message) =>
         new() { Waiting = new ContainerWaiting { Reason = "ErrImagePull", Message = message } };
@@ -203,6 +217,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
             Now = _now,
             Pods = [.. _pods],
             Staging = this,
+            Pins = this,
             Mirrors = [new RegistryMirror { Metadata = new ObjectMeta { Name = "default" }, Spec = Mirror }],
             WorkloadProblem = problem,
             RunSince = selected.FindRunImages(),
@@ -210,6 +225,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         };
         var actions = SetPlanner.Plan(seen, _history);
         (_set, _history) = (_set with { Status = actions.Status }, actions.History);
+        Pins = actions.Pins ?? Pins;
         Events.AddRange(actions.Events.Select(recorded => recorded.Reason));
         _pods.RemoveAll(actions.Delete.Contains);
         foreach (var (node, pulled) in actions.Create)
@@ -260,8 +276,12 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
             return new PodStatus { Phase = "Failed", Reason = "Evicted", Message = "The node had condition: [DiskPressure]." };
         }
 
-        var containers = pod.Spec.Containers!
-            .Select(each => new ContainerStatus { Name = each.Name!, State = Pull(node, _containers[each.Name!]) });
+        var containers = pod.Spec.Containers!.Select(each => new ContainerStatus
+        {
+            Name = each.Name!,
+            State = Pull(node, _containers[each.Name!]),
+            ImageID = _containers[each.Name!] == Tag ? $"registry.test/app@{Published.Digest}" : null,
+        });
         return new PodStatus { ContainerStatuses = [.. containers] };
     }
 
@@ -294,8 +314,16 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         }
 
         SlowPulls += before == resolved || node.Staged.GetValueOrDefault($"{image}@{resolved.Digest}") == StagingState.Staged ? 0 : 1;
+        var hadWorkingImage = node.Runs(image);
         node.Images[image] = resolved;
-        return node.Runs(image)
+        var runs = node.Runs(image);
+        if (hadWorkingImage && !runs && node.MovesTagsBack)
+        {
+            node.Images[image] = before;
+            node.ForeignDigest = resolved.Digest;
+        }
+
+        return runs || PullsAnyPlatform
             ? new ContainerState { Terminated = new ContainerTerminated { Reason = "Completed" } }
             : Error("rpc error: code = NotFound desc = failed to pull and unpack image: no match for platform in manifest: not found");
     }

@@ -26,6 +26,17 @@ internal sealed class ModelNode(string name, string architecture = "amd64", stri
     /// <summary>The state of the layers of every image that it can run.</summary>
     public LayerState Layers { get; set; }
 
+    /// <summary>False for an agent that is down, or too old, when a pull moves a tag to another platform.</summary>
+    public bool MovesTagsBack { get; set; }
+
+    public string ForeignDigest { get; set; } = "";
+
+    /// <summary>The reason why it may pin nothing.</summary>
+    public string? PinObstacle { get; set; }
+
+    /// <summary>The reason why it refuses each pin that it is asked for.</summary>
+    public string? PinRefusal { get; set; }
+
     public ModelStaging Staging { get; set; }
 
     public uint StagingProgress { get; set; }

@@ -26,8 +26,27 @@ public sealed class SetPlannerTests
         (cluster.Status.Nodes.Ready, cluster.Status.Nodes.Failed).ShouldBe((2, 4));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_tag_that_the_agent_moves_back_is_reported_until_the_registry_has_a_working_image(bool pullSucceeds)
+    {
+        var cluster = Settled(new ModelCluster(Nodes(3)) { PullsAnyPlatform = pullSucceeds });
+        cluster.Nodes.ForEach(node => node.MovesTagsBack = true);
+        var working = cluster.Published;
+
+        cluster.MoveTag("arm64");
+        cluster.Run(s_settle);
+
+        (cluster.Status.Images[0].Digest, cluster.Status.Images[0].Nodes).ShouldBe((working.Digest, 3));
+        cluster.Condition("Degraded").Message.ShouldMatch("no match for platform|no image for linux/amd64");
+
+        cluster.MoveTagBack(working);
+        ShouldConverge(cluster);
+    }
+
     [Fact]
-    public void A_tag_that_moves_to_another_platform_costs_one_node_its_image_until_it_moves_back()
+    public void Without_its_agent_a_tag_that_moves_to_another_platform_costs_only_one_node_its_image()
     {
         var cluster = Settled(new ModelCluster(Nodes(6)));
         var working = cluster.Published;

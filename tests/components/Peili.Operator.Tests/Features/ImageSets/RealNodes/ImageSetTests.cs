@@ -127,12 +127,12 @@ public sealed class ImageSetTests(SharedRealCluster shared, ITestOutputHelper ou
             },
             "the check fails");
 
-        var holders = (await HoldersAsync(cluster, working)).Length;
-        output.WriteLine($"{holders} nodes keep the working image: {status.Images[0].Message}");
+        output.WriteLine(status.Images[0].Message);
         status.Images[0].Message.ShouldMatch("no match for platform|no image for linux/");
         (status.Images[0].Digest, status.Images[0].DeletedAt).ShouldBe((working.Image.Root.Digest, null));
-        holders.ShouldBeGreaterThanOrEqualTo(cluster.Nodes.Count - 1);
-        await RealCluster.IsTrueAsync(async () => (await StatusAsync(cluster, "moving")).Images[0].Nodes == holders, "only they count");
+        status.Images[0].Nodes.ShouldBe(cluster.Nodes.Count);
+        await RealCluster.IsTrueAsync(
+            async () => (await HoldersAsync(cluster, working)).Length == cluster.Nodes.Count, "every node has the working image");
         await cluster.KubectlAsync("delete", "imageset", "moving");
     }
 

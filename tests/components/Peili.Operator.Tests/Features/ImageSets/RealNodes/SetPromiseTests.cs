@@ -78,6 +78,31 @@ public sealed class SetPromiseTests(SharedRealCluster shared)
         await cluster.KubectlAsync("wait", "-n", "deleted", "--for=condition=Available", "deployment/second", "--timeout=180s");
     }
 
+    [Fact]
+    public async Task Kubelet_sees_exactly_the_wanted_copies_as_pinned_until_the_set_is_deleted()
+    {
+        await using var scene = await SetScene.StartAsync(shared, "pinned");
+        var cluster = scene.Cluster;
+        var image = await scene.PublishAsync("team/nightly");
+        await scene.ApplySetAsync($$"""{ images: ["{{image.ByTag}}"] }""");
+        await scene.WaitForSetAsync(status => status.Nodes.Ready == cluster.Nodes.Count, "every node has the image");
+
+        await scene.ApplySetAsync($$"""{ images: ["{{image.ByTag}}"], copies: 1 }""");
+        await WaitForPinsAsync(1);
+
+        await cluster.KubectlAsync("delete", "imageset", "pinned");
+        await WaitForPinsAsync(0);
+
+        Task WaitForPinsAsync(int count) => RealCluster.IsTrueAsync(
+            async () =>
+            {
+                var reads = cluster.Nodes.Select(node => node.Containerd.ReadImageStatusAsync(image.ByTag, Cancellation));
+                var copies = await Task.WhenAll(reads);
+                return copies.Count(copy => copy!.IsPinned) == count;
+            },
+            $"{count} copies are pinned");
+    }
+
     private static Task<string> LogInAsync(RealCluster cluster, string inNamespace) => cluster.KubectlAsync(
         "create", "secret", "docker-registry", "-n", inNamespace, "login",
         $"--docker-server={UpstreamRegistry.Host}", "--docker-username=node", "--docker-password=secret");
