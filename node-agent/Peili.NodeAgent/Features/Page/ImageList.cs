@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.Containerd.Pinning;
 
 namespace Peili.NodeAgent.Features.Page;
 
@@ -56,9 +57,10 @@ internal sealed class ImageList(ImageStoreWatcher watcher)
     private static (Digest Target, string[] Names) Named(Digest target, IEnumerable<string> names) =>
         (target, [.. names.OrderBy(RankName).ThenBy(name => name, StringComparer.Ordinal)]);
 
-    /// <summary>People know an image best by its tag, and least by its ID.</summary>
+    /// <summary>People know an image best by its tag, and least by its ID or its pin.</summary>
     private static int RankName(string name) => ImageReference.ParseStored(name) switch
     {
+        _ when name.StartsWith(ImagePins.Prefix, StringComparison.Ordinal) => 2,
         { Digest: null } => 0,
         not null => 1,
         null => 2,

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.Containerd;
+using Peili.Containerd.Pinning;
 using Peili.Flavors;
 using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
@@ -140,7 +141,8 @@ internal sealed class DamagedBlobs(
     private static List<string> FindImages(ImageStoreSnapshot snapshot, Digest digest)
     {
         var tagsFirst = snapshot.ImagesReferringTo(digest)
-            .OrderBy(name => name.Contains("sha256:", StringComparison.Ordinal)).ThenBy(name => name, StringComparer.Ordinal);
+            .OrderBy(name => name.StartsWith(ImagePins.Prefix, StringComparison.Ordinal))
+            .ThenBy(name => name.Contains("sha256:", StringComparison.Ordinal)).ThenBy(name => name, StringComparer.Ordinal);
         return [.. tagsFirst.DistinctBy(name => snapshot.Targets.GetValueOrDefault(name))];
     }
 }
