@@ -24,12 +24,13 @@ internal sealed class PinBudget(INodeStore store, IUnpacker unpacker, IDiskGauge
         var parts = new List<Part>();
         foreach (var image in pinned.Append(target))
         {
-            if (!_measured.ContainsKey(image))
+            if (!_measured.TryGetValue(image, out var measured))
             {
-                _measured[image] = await MeasureAsync(image, cancellationToken);
+                measured = await MeasureAsync(image, cancellationToken);
+                _measured[image] = measured;
             }
 
-            parts.AddRange(_measured[image]);
+            parts.AddRange(measured);
         }
 
         var bytes = parts.DistinctBy(part => (part.Id, part.IsUnpacked)).Sum(part => part.Size);
