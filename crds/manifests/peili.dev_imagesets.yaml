@@ -317,8 +317,8 @@ spec:
                       must have values for the operators In and NotIn, and none for Exists and DoesNotExist
               copies:
                 description: >-
-                  Number of nodes that store each image, spread over zones, up to 1000. If a node is removed or loses the image, another node
-                  pulls it. 0 selects every node. Defaults to 0.
+                  Number of nodes that store each image and pin it against garbage collection, spread over zones, up to 1000. If a node is removed
+                  or loses the image, another node pulls it. 0 selects every node, and pins nothing. Defaults to 0.
                 type: integer
                 format: int32
                 minimum: 0
@@ -397,8 +397,9 @@ spec:
                 default: 50
               movedTags:
                 description: >-
-                  How tags that move to another image in their registry are handled. With Follow, every node pulls the new image. With Ignore,
-                  nodes keep their image, and only nodes without an image pull the new one. Defaults to Follow.
+                  How listed tags that move to another image in their registry are handled. With Follow, every node pulls the new image. With
+                  Ignore, nodes keep their image, and only nodes without an image pull the new one. The tags of workloads are always ignored.
+                  Defaults to Follow.
                 type: string
                 enum:
                 - Follow
@@ -456,8 +457,9 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the
-                  cause. Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
+                  later do not change it. It is false while PullDenied keeps an image below spec.copies. Degraded: a pull fails, copies, pins
+                  or layers are missing, or workloads cannot be read; the message has the cause. Stalled: the spec is invalid, or has neither
+                  images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
