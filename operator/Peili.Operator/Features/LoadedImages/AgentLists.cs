@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Crds;
 
 namespace Peili.Operator.Features.LoadedImages;
@@ -32,7 +33,8 @@ internal sealed class AgentLists(IReadOnlyList<PlannedImage> images)
         var resolves = image.IsAllowed && image.BelongsTo(node.Pool);
         if (image.Keepers.Contains(node, ReferenceEqualityComparer.Instance))
         {
-            return resolves ? parsed.NameAndCopyEntry : parsed.CopyEntry;
+            var entry = resolves ? parsed.NameAndCopyEntry! : parsed.CopyEntry!;
+            return image.HasOnlyLeavingHolders ? new ListEntry(new LoadEntry(entry.Message) { DrainWaits = true }) : entry;
         }
 
         return resolves ? parsed.NameEntry : null;

@@ -70,6 +70,10 @@ internal sealed class PlannedImage
 
     public IReadOnlyList<LoadNode> Keepers { get; set; } = [];
 
+    /// <summary>True if it has copies, but none on a node that stays. A drain then waits for the next one.</summary>
+    public bool HasOnlyLeavingHolders =>
+        Keepers.Where(node => node.Holds(Image.Spec.Content!.Digest)).ToList() is [_, ..] holders && !holders.Exists(node => node.Stays);
+
     public LoadRefusal? UploadRefusal { get; set; }
 
     public LoadNode? UploadNode { get; set; }

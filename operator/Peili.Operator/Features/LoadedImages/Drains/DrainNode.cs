@@ -56,8 +56,9 @@ internal sealed record DrainNode(Node Node, RegistryMirror Mirror, AgentReport? 
         return LoadNode.CanStore(reply) || now - DateTimeOffset.FromUnixTimeMilliseconds(reply.Since) < s_restartTime;
     }
 
-    /// <summary>Returns false if the agent reports less room, or cannot measure its disk.</summary>
-    public bool HasRoomFor(LoadedContent content) => Report?.Reply?.Loading is { HasRoom: true } status && status.Room >= content.Size;
+    /// <summary>Returns false if the agent reports less room even for a drain, or cannot measure its disk.</summary>
+    public bool HasRoomFor(LoadedContent content) => Report?.Reply?.Loading is { HasRoom: true } status
+        && (status.Room >= content.Size || status.Copies.Any(copy => copy.FitsInDrain && copy.Digest == content.Digest));
 
     private bool IsNew(DateTimeOffset now) => now - Node.Metadata.CreationTimestamp < s_firstStartTime;
 }

@@ -47,6 +47,18 @@ public sealed class LoadPlanTests
         LoadNode.CanStore(reply).ShouldBe(canStore);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Entry_of_a_copy_shows_that_a_drain_waits_for_it(bool isCordoned)
+    {
+        var holder = NodeOf("a", CopyState.Held);
+        holder = holder with { Node = holder.Node with { Spec = new NodeSpec { Unschedulable = isCordoned } } };
+        var target = NodeOf("b");
+
+        EntriesFor(Plan([Image(App, 1)], [holder, target]), target).ShouldHaveSingleItem().DrainWaits.ShouldBe(isCordoned);
+    }
+
     [Fact]
     public void Second_object_for_a_name_is_ignored()
     {

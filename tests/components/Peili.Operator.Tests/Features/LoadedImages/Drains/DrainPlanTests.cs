@@ -115,6 +115,16 @@ public sealed class DrainPlanTests
         Decide(s_a.Cordoned(), failed).ShouldBe(expected);
     }
 
+    [Fact]
+    public void Drain_waits_for_a_failed_copy_that_fits_below_the_limit_of_a_drain()
+    {
+        var failed = DrainNodes.Of("c", CopyState.Failed);
+        failed.Report!.Reply!.Loading.Room = 0;
+        failed.Report.Reply.Loading.Copies[0].FitsInDrain = true;
+
+        Decide(s_a.Cordoned(), failed).ShouldBe("a Blocked");
+    }
+
     [Theory]
     [InlineData(29, "a Blocked")]
     [InlineData(30, "")]
