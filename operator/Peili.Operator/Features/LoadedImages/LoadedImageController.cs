@@ -137,8 +137,9 @@ internal sealed class LoadedImageController(
     /// <summary>The nodes of uploads that have just ended. Their last report may still say that the image is lost.</summary>
     private IEnumerable<Node> FindUploaded(List<LoadedImage> images)
     {
-        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode ?? "")
-            .Distinct(StringComparer.Ordinal);
+        // A new upload may follow a refusal for lack of room, which the node's last report does not show.
+        var ended = images.Where(image => image.Spec.Upload is null || planner.Find(image) is null);
+        var names = ended.Select(image => image.Status?.UploadNode ?? "").Distinct(StringComparer.Ordinal);
         return names.Select(name => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name))).OfType<Node>();
     }
 
