@@ -13,10 +13,10 @@ internal sealed class HeldCopies
     public void SetHeld(Digest target, IReadOnlySet<Digest> blobs) => _copies[target] = new Copy(CopyState.Held, "", blobs);
 
     /// <summary>Returns true if the failure is new.</summary>
-    public bool SetFailed(Digest target, CopyState state, string message)
+    public bool SetFailed(Digest target, CopyState state, string message, bool fitsInDrain)
     {
         var before = _copies.GetValueOrDefault(target);
-        _copies[target] = new Copy(state, message, null);
+        _copies[target] = new Copy(state, message, null, fitsInDrain);
         return before?.State != state;
     }
 
@@ -44,8 +44,14 @@ internal sealed class HeldCopies
         var copy = _copies.GetValueOrDefault(image.Digest);
         var isCopying = copy is null || (copy.State == CopyState.Held && !IsIntact(image, snapshot));
         var state = isCopying ? CopyState.Copying : copy!.State;
-        return new LoadedCopy { Digest = image.Digest.ToString(), State = state, Message = copy?.Message ?? "" };
+        return new LoadedCopy
+        {
+            Digest = image.Digest.ToString(),
+            State = state,
+            Message = copy?.Message ?? "",
+            FitsInDrain = copy?.FitsInDrain == true,
+        };
     }
 
-    private sealed record Copy(CopyState State, string Message, IReadOnlySet<Digest>? Blobs);
+    private sealed record Copy(CopyState State, string Message, IReadOnlySet<Digest>? Blobs, bool FitsInDrain = false);
 }

@@ -1,8 +1,6 @@
 using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Features.Placing;
-using Peili.NodeAgent.Mirror.Node.Disk;
-using Peili.NodeAgent.Mirror.Node.Layers;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
@@ -10,13 +8,15 @@ namespace Peili.NodeAgent.Features.LoadedImages;
 /// Collects the blobs of a loaded image under its hold: from this node, from peers, or from an upload. The methods throw
 /// <see cref="InvalidDataException"/> for a wrong image, and <see cref="IOException"/> if this node cannot store it.
 /// </summary>
-internal sealed class ImageCollector(
-    INodeStore store, BlobFetcher fetcher, NodeDisk disk, ILayerKeeper layers, RegistryPolicy policy, TimeProvider time)
+internal sealed class ImageCollector(INodeStore store, BlobFetcher fetcher, LoadingRoom room, RegistryPolicy policy, TimeProvider time)
 {
     private const int MaxBlobs = 4096;
 
     /// <summary>Returns the hold for one upload or copy. It holds nothing yet.</summary>
-    public PinHold CreateHold(LoadedImage image) => new(store, disk, layers, time, image.Target);
+    public PinHold CreateHold(LoadedImage image) => new(store, time, image.Target);
+
+    /// <summary>Gives the room of a hold that writes nothing more to the others.</summary>
+    public void ReleaseRoom(PinHold hold) => room.Release(hold);
 
     /// <summary>Fetches what peers have. It sees the children of a manifest only if it has the manifest.</summary>
     public async Task<CollectedImage> CollectAsync(LoadedImage image, PinHold hold, CancellationToken cancellationToken)
@@ -52,7 +52,7 @@ internal sealed class ImageCollector(
     /// <summary>Stores an uploaded blob from an offset on. containerd verifies the whole blob.</summary>
     public async Task StoreAsync(Upload upload, Descriptor blob, long offset, Stream rest, CancellationToken cancellationToken)
     {
-        await upload.Hold.RequireRoomAsync(blob with { Size = blob.Size - offset }, cancellationToken);
+        await room.RecheckAsync(upload.Image, blob, offset, cancellationToken);
         var name = upload.Image.Reference;
         var owner = new LeasedWrite(upload.Hold.Lease, RegistryName.WithoutPort(name.Registry), name.Repository);
         await store.WriteBlobAsync(blob, offset, rest, owner, cancellationToken);
@@ -82,7 +82,11 @@ internal sealed class ImageCollector(
             added.Add(blob);
         }
 
-        var plan = new FetchPlan(image.Request, added, hold) { BeforeTransfer = hold.RequireRoomAsync };
+        await room.ReserveAsync(image, hold, added, cancellationToken);
+        var plan = new FetchPlan(image.Request, added, hold)
+        {
+            BeforeTransfer = (blob, token) => room.RecheckAsync(image, blob, offset: 0, token),
+        };
         collected.Missing.AddRange(await fetcher.FetchAllAsync(plan, cancellationToken));
     }
 

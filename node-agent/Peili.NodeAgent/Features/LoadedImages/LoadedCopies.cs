@@ -2,6 +2,7 @@ using Peili.AgentApi;
 using Peili.Containerd.Pinning;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Features.Placing;
+using Peili.NodeAgent.Mirror.Node.Disk;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
@@ -108,6 +109,7 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
         }
         finally
         {
+            _collector.ReleaseRoom(hold);
             await hold.DeleteLeaseAsync(CancellationToken.None);
         }
     }
@@ -120,12 +122,12 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
             var wasHeld = _copies.BlobsOf(image.Image.Digest) is not null;
             if (wasHeld || _time.GetElapsedTime(image.FirstMissAt.Value) >= s_announcementGrace)
             {
-                RecordFailure(image.Image, CopyState.NoSource, $"no node delivers {missing.Digest}");
+                RecordFailure(image.Image, CopyState.NoSource, $"no node delivers {missing.Digest}", fitsInDrain: false);
             }
         }
         else if (failure is not null)
         {
-            RecordFailure(image.Image, CopyState.Failed, failure.Message);
+            RecordFailure(image.Image, CopyState.Failed, failure.Message, fitsInDrain: failure is NoRoomException { FitsInDrain: true });
         }
 
         return Task.CompletedTask;
@@ -142,9 +144,9 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
 
     private bool IsPinned(WantedCopy copy) => _store.Snapshot.TryResolve(ImagePins.NameOf(copy.Image.Digest), out _);
 
-    private void RecordFailure(LoadedImage image, CopyState state, string reason)
+    private void RecordFailure(LoadedImage image, CopyState state, string reason, bool fitsInDrain)
     {
-        if (_copies.SetFailed(image.Digest, state, reason))
+        if (_copies.SetFailed(image.Digest, state, reason, fitsInDrain))
         {
             LogFailed(image.Name, reason);
         }

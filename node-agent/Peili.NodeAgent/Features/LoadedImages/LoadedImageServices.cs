@@ -13,6 +13,7 @@ internal static class LoadedImageServices
     {
         services.AddSingleton<LoadedNames>();
         services.AddSingleton<HeldCopies>();
+        services.AddSingleton<LoadingRoom>();
         services.AddSingleton<ImageCollector>();
         services.AddSingleton<OriginalNames>();
         services.AddSingleton<LoadKeeper>();

@@ -5,14 +5,13 @@ using Peili.Containerd.Configuration;
 using Peili.Containerd.Pinning;
 using Peili.Flavors;
 using Peili.NodeAgent.Common.Configuration;
-using Peili.NodeAgent.Mirror.Node.Disk;
 using Peili.NodeAgent.Status.Control;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
 /// <summary>Tells the operator about this node's loaded images.</summary>
 internal sealed class LoadingReport(
-    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, NodeDisk disk) : IStatusSource
+    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, LoadingRoom room) : IStatusSource
 {
     public void AddEssentials(StatusReply status)
     {
@@ -47,7 +46,7 @@ internal sealed class LoadingReport(
     {
         try
         {
-            status.Loading?.Room = disk.ReadRoom(DiskUse.LoadedImages);
+            status.Loading?.Room = room.Estimate();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

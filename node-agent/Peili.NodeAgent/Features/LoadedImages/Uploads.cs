@@ -31,6 +31,7 @@ internal sealed class Uploads(ImageCollector collector, TimeProvider time)
             }
 
             await upload.WithdrawAsync(cancellationToken);
+            collector.ReleaseRoom(upload.Hold);
             var isRetained = upload.IsInterrupted
                 && _interrupted.TryAdd(upload.Image.Digest, new Interrupted(upload.Hold, time.GetTimestamp()));
             if (!isRetained)

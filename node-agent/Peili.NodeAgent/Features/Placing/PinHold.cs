@@ -1,13 +1,10 @@
-using Peili.NodeAgent.Mirror.Node.Disk;
-using Peili.NodeAgent.Mirror.Node.Layers;
-
 namespace Peili.NodeAgent.Features.Placing;
 
 /// <summary>
 /// Holds a whole image by a pin: an image record that kubelet does not delete. A pin needs a complete image, so a lease holds the blobs
 /// until then.
 /// </summary>
-internal sealed class PinHold(INodeStore store, NodeDisk disk, ILayerKeeper layers, TimeProvider time, Descriptor target) : IHold
+internal sealed class PinHold(INodeStore store, TimeProvider time, Descriptor target) : IHold
 {
     private const string LeasePrefix = Containerd.Unpacking.Lease.LoadingPrefix;
 
@@ -31,28 +28,14 @@ internal sealed class PinHold(INodeStore store, NodeDisk disk, ILayerKeeper laye
     {
         await store.CreateLeaseAsync(Lease, time.GetUtcNow() + s_leaseLife, cancellationToken);
         await new LeaseHold(store, Lease).AddAsync(blobs, cancellationToken);
-        var absentBytes = 0L;
         foreach (var blob in blobs)
         {
-            var size = await store.GetBlobSizeAsync(blob.Digest, cancellationToken);
-            if (size is null)
-            {
-                absentBytes += blob.Size;
-            }
-            else if (size != blob.Size)
+            if (await store.GetBlobSizeAsync(blob.Digest, cancellationToken) is { } size && size != blob.Size)
             {
                 throw new InvalidDataException($"{blob.Digest} has {size} bytes, not {blob.Size}");
             }
         }
-
-        var retained = blobs.Select(blob => blob.Digest);
-        await disk.RequireRoomForLoadingAsync(absentBytes, () => layers.CountCollectableAsync(retained, cancellationToken));
     }
-
-    /// <summary>Checks the disk again before a blob is written, because other programs fill it too.</summary>
-    /// <exception cref="NoRoomException">The blob does not fit.</exception>
-    public Task RequireRoomAsync(Descriptor blob, CancellationToken cancellationToken) =>
-        disk.RequireRoomForLoadingAsync(blob.Size, () => layers.CountCollectableAsync([], cancellationToken));
 
     /// <summary>Makes a manifest or index hold its children, so that the pin reaches them.</summary>
     public Task LinkAsync(Digest parent, IEnumerable<Descriptor> children, CancellationToken cancellationToken) =>

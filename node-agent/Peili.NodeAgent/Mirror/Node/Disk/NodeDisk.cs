@@ -1,6 +1,5 @@
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
-using Peili.Terminal;
 
 namespace Peili.NodeAgent.Mirror.Node.Disk;
 
@@ -11,7 +10,8 @@ namespace Peili.NodeAgent.Mirror.Node.Disk;
 /// staged images        69 %                    they are evicted, the last of the list first
 /// unused kept layers   70 %                    they are released, the least recently served first
 /// kept layers in use   84.5 %, at most 88 %    the same, those of ImageSets last
-/// loaded images        84.5 %, at most 88 %    they stay, and new ones are refused
+/// loaded images        84.5 %                  they stay, and new ones are refused
+/// copies in a drain    84.5 %, at most 88 %    the same
 /// </code>
 /// Kept layers also have a budget: a tenth of the disk, plus the layers of ImageSets. Methods that measure the disk throw
 /// <see cref="IOException"/> if they cannot.
@@ -80,29 +80,10 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     public long ReadLayerAllowance(DiskUse use, long kept, long ofImageSets, long collectable = 0) =>
         Math.Clamp(kept + ReadRoom(use, collectable), 0, ReadLayerBudget() + ofImageSets);
 
-    /// <summary>
-    /// Checks that blobs of a loaded image fit. Unused images count as room: kubelet deletes them only above its threshold, so earlier
-    /// builds would otherwise block all loads. So do staged images, which are evicted as the blobs arrive.
-    /// </summary>
-    /// <param name="bytes">The size of the blobs.</param>
-    /// <param name="countCollectable">Returns the bytes that kubelet would free. It is called only if they are needed.</param>
-    /// <exception cref="NoRoomException">They do not fit.</exception>
-    public async Task RequireRoomForLoadingAsync(long bytes, Func<Task<long>> countCollectable)
-    {
-        var evictable = tenants().Sum(tenant => tenant.EvictableBytes);
-        if (bytes == 0 || ReadRoom(DiskUse.LoadedImages) + evictable >= bytes)
-        {
-            return;
-        }
-
-        var collectable = await countCollectable();
-        var room = Math.Max(ReadRoom(DiskUse.LoadedImages, collectable) + evictable, 0);
-        if (room < bytes)
-        {
-            throw new NoRoomException($"the disk is too full: {ByteCount.Format(bytes)} are needed, and {ByteCount.Format(room)} "
-                + $"are left below {DescribeLimitInUse(collectable)}. Free space, or unload images");
-        }
-    }
+    /// <summary>Returns the bytes that loaded images may still write. Staged images count, because they go as the blobs arrive.</summary>
+    /// <param name="collectable">The bytes that kubelet would free, for a copy that may count on them.</param>
+    public long ReadRoomForLoading(long collectable = 0) =>
+        ReadRoom(DiskUse.LoadedImages, collectable) + tenants().Sum(tenant => tenant.EvictableBytes);
 
     /// <summary>Runs a write whose size is only an estimate, and cancels it as soon as its use is above its limit.</summary>
     /// <exception cref="NoRoomException">The write does not fit, or has not fitted.</exception>

@@ -84,19 +84,4 @@ public sealed class DiskOrderTests
         await node.WaitUntilAsync(() => node.CopyOf(large).State == CopyState.Held);
         await node.WaitForStagingAsync(StagingState.DiskFull);
     });
-
-    [Fact]
-    public Task Loaded_image_is_refused_at_the_threshold_of_kubelet_unless_that_can_free_enough() => PlacingNode.RunAsync(async node =>
-    {
-        node.Store.OtherBytes = 760 * Megabyte;
-        node.Sources.Offer(s_loaded);
-
-        await node.LoadAsync(s_loaded.ToLoadEntry());
-        await node.WaitUntilAsync(() => node.CopyOf(s_loaded).State == CopyState.Failed);
-        node.CopyOf(s_loaded).Message.ShouldStartWith("the disk is too full");
-        node.Store.Leases.ShouldBeEmpty();
-
-        node.Get<FakeLayerKeeper>().CollectableBytes = 20 * Megabyte;
-        await node.WaitUntilAsync(() => node.CopyOf(s_loaded).State == CopyState.Held);
-    });
 }
