@@ -1,5 +1,3 @@
-using Peili.Containerd;
-using Peili.Containerd.Cri;
 using Peili.Containerd.Pinning;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
@@ -24,8 +22,8 @@ internal sealed class OriginalNames(AgentOptions options, INodeStore store)
         foreach (var image in next.Images.Where(image => image.Entry.Resolves && !earlier.Contains(image.Name)))
         {
             // Only Peili serves its own domain. A new node may have pulled such a name before its first list.
-            if (await FindAsync(image.Name, cancellationToken) is not { } original
-                || (NamesWithoutRegistry.IsOwnDomain(image.Reference.Registry) && !IsPinned(original))
+            if (await store.FindImageAsync(image.Name, cancellationToken) is not { } original
+                || (NamesWithoutRegistry.IsOwnDomain(image.Reference.Registry) && !original.IsPinned)
                 || await HasBackupAsync(image.Name, cancellationToken))
             {
                 continue;
@@ -45,7 +43,7 @@ internal sealed class OriginalNames(AgentOptions options, INodeStore store)
         {
             _isRestoreDue = true;
         }
-        else if (await FindAsync(name, cancellationToken) is { } record && !IsPinned(record))
+        else if (await store.FindImageAsync(name, cancellationToken) is { IsPinned: false })
         {
             // Peili never pins a name itself. A pinned one was imported later, or was loaded under an agent that made no backups.
             await store.RemoveImageAsync(name, cancellationToken);
@@ -73,19 +71,6 @@ internal sealed class OriginalNames(AgentOptions options, INodeStore store)
         _isRestoreDue = false;
     }
 
-    private static bool IsPinned(Image record) => record.Labels.GetValueOrDefault(CriLabels.Pinned) == CriLabels.PinnedValue;
-
     private async Task<bool> HasBackupAsync(string name, CancellationToken cancellationToken) =>
         await store.GetImageTargetAsync(OriginalRecords.BackupNameOf(name), cancellationToken) is not null;
-
-    /// <summary>Most names are absent, and containerd reads all records for a list. So the cheap call comes first.</summary>
-    private async Task<Image?> FindAsync(string name, CancellationToken cancellationToken)
-    {
-        if (await store.GetImageTargetAsync(name, cancellationToken) is null)
-        {
-            return null;
-        }
-
-        return (await store.ListImagesAsync(name, cancellationToken)).FirstOrDefault(image => image.Name == name);
-    }
 }
