@@ -16,7 +16,7 @@ public sealed class ImageWalk
     /// <summary>The most indexes above a manifest.</summary>
     public const int MaxIndexDepth = 8;
 
-    private readonly Platform? _platform;
+    private readonly EntryFilter _filter;
     private readonly Stack<WalkStep> _pending = new();
     private readonly HashSet<Digest> _visited = [];
 
@@ -24,13 +24,18 @@ public sealed class ImageWalk
     /// <param name="target">What the image's name refers to.</param>
     /// <param name="platform">Null to follow every entry.</param>
     public ImageWalk(Descriptor target, Platform? platform = null)
+        : this(target, entries => ListChosen(entries, platform))
     {
-        _platform = platform;
+    }
+
+    private ImageWalk(Descriptor target, EntryFilter filter)
+    {
+        _filter = filter;
         _pending.Push(new WalkStep(target, Platform: null, Indexes: []));
     }
 
-    /// <summary>True to follow every entry that fits the platform.</summary>
-    private bool FollowsAllFitting { get; init; }
+    /// <summary>Returns the entries of an index that the walk follows.</summary>
+    private delegate IReadOnlyList<IndexEntry> EntryFilter(IReadOnlyList<IndexEntry> entries);
 
     /// <summary>Lists the manifests. With a platform there is at most one.</summary>
     /// <param name="target">What the image's name refers to.</param>
@@ -38,14 +43,19 @@ public sealed class ImageWalk
     /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
     public static IEnumerable<ImageManifest> FindManifests(
         Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read) =>
-        Run(target, platform, read, followsAllFitting: false);
+        Run(target, entries => ListChosen(entries, platform), read);
 
     /// <summary>Lists the manifests that containerd's transfer service fetches on a platform, the one that it runs first.</summary>
     /// <param name="target">What the image's name refers to.</param>
     /// <param name="platform">The node's platform.</param>
     /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
     public static IEnumerable<ImageManifest> FindFitting(Descriptor target, Platform platform, Func<Descriptor, ManifestDocument?> read) =>
-        Run(target, platform, read, followsAllFitting: true);
+        Run(target, platform.ListFitting, read);
+
+    /// <summary>Lists the manifests that any supported containerd may fetch on a platform.</summary>
+    /// <inheritdoc cref="FindFitting" path="/param"/>
+    public static IEnumerable<ImageManifest> FindFetched(Descriptor target, Platform platform, Func<Descriptor, ManifestDocument?> read) =>
+        Run(target, platform.ListFetched, read);
 
     /// <inheritdoc cref="FindManifests"/>
     public static async Task<IReadOnlyList<ImageManifest>> FindManifestsAsync(
@@ -98,20 +108,13 @@ public sealed class ImageWalk
             return false;
         }
 
-        if (_platform is not null)
-        {
-            entries = FollowsAllFitting ? _platform.ListFitting(entries) : ListChosen(_platform);
-        }
-
         Descriptor[] indexes = [.. step.Indexes, step.Descriptor];
-        foreach (var entry in entries.Reverse())
+        foreach (var entry in _filter(entries).Reverse())
         {
             _pending.Push(new WalkStep(entry.Descriptor, entry.Platform, indexes));
         }
 
         return true;
-
-        IReadOnlyList<IndexEntry> ListChosen(Platform platform) => platform.Choose(entries) is { } chosen ? [chosen] : [];
     }
 
     /// <summary>Descends into an index, or returns a manifest. An absent document ends its branch.</summary>
@@ -136,10 +139,19 @@ public sealed class ImageWalk
         return null;
     }
 
-    private static IEnumerable<ImageManifest> Run(
-        Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read, bool followsAllFitting)
+    private static IReadOnlyList<IndexEntry> ListChosen(IReadOnlyList<IndexEntry> entries, Platform? platform)
     {
-        var walk = new ImageWalk(target, platform) { FollowsAllFitting = followsAllFitting };
+        if (platform is null)
+        {
+            return entries;
+        }
+
+        return platform.Choose(entries) is { } chosen ? [chosen] : [];
+    }
+
+    private static IEnumerable<ImageManifest> Run(Descriptor target, EntryFilter filter, Func<Descriptor, ManifestDocument?> read)
+    {
+        var walk = new ImageWalk(target, filter);
         while (walk.TryTake(out var step))
         {
             if (walk.Visit(step, read(step.Descriptor)) is { } manifest)

@@ -4,7 +4,7 @@ namespace Peili.Oci;
 
 /// <summary>
 /// An operating system and a processor, in containerd's normal form: <c>x86_64</c> is <c>amd64</c>, and the base variant is empty.
-/// <see cref="ListFitting"/> and <see cref="Choose"/> are the only rules that pick entries of an index.
+/// <see cref="ListFitting"/>, <see cref="ListFetched"/> and <see cref="Choose"/> are the only rules that pick entries of an index.
 /// </summary>
 public sealed record Platform
 {
@@ -52,6 +52,11 @@ public sealed record Platform
     /// <remarks>It needs every manifest and config. Of entries that differ only in compression, it takes each layer from either.</remarks>
     public IReadOnlyList<IndexEntry> ListFitting(IReadOnlyList<IndexEntry> entries) =>
         [.. entries.Where(entry => entry.Platform == this && !entry.NeedsOsFeatures), .. entries.Where(entry => entry.Platform is null)];
+
+    /// <summary>Returns the entries that any supported containerd may fetch: the fitting ones, and those with <c>os.features</c>.</summary>
+    /// <remarks>containerd's own releases before 2.3 ignore that field.</remarks>
+    public IReadOnlyList<IndexEntry> ListFetched(IReadOnlyList<IndexEntry> entries) =>
+        [.. ListFitting(entries), .. entries.Where(entry => entry.Platform == this && entry.NeedsOsFeatures)];
 
     /// <summary>Returns the entry that containerd runs, and the only one that its older way to pull fetches; null if none fits.</summary>
     /// <remarks>containerd's older way to pull also falls back to 32 bits. Its transfer service does not, and nor does Peili.</remarks>

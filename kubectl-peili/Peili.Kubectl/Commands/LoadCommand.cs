@@ -101,18 +101,23 @@ internal static class LoadCommand
 
         // A cluster that can load nothing is to fail before a large archive is read.
         var prefix = new LoadLimits(options, await installation.ReadMirrorsAsync(cancellationToken)).SuggestedPrefix;
-        await LoadedImages.ListAsync(installation, cancellationToken);
+        var loaded = await LoadedImages.ListAsync(installation, cancellationToken);
         if (listening is not null)
         {
             await listening.RunAsync(installation, options, cancellationToken);
             return ExitStatus.Success;
         }
 
-        return await LoadAsync(installation, sources, options, prefix, cancellationToken);
+        return await LoadAsync(installation, sources, options, prefix, loaded, cancellationToken);
     }
 
     private static async Task<int> LoadAsync(
-        Installation installation, string[] sources, LoadOptions options, string prefix, CancellationToken cancellationToken)
+        Installation installation,
+        string[] sources,
+        LoadOptions options,
+        string prefix,
+        IReadOnlyList<LoadedImage> loaded,
+        CancellationToken cancellationToken)
     {
         using var progress = Progress.Start();
         var report = new LoadReport(progress.WriteLine);
@@ -124,7 +129,8 @@ internal static class LoadCommand
                 await bundle.AddAsync(source, cancellationToken);
             }
 
-            if (new ImageSelection(options, prefix, report).Select(bundle.Images) is [_, ..] images)
+            var selection = new ImageSelection(options, prefix, report) { Loaded = loaded };
+            if (selection.Select(bundle.Images) is [_, ..] images)
             {
                 await using var links = new AgentLinks(installation);
                 using var room = new LoadRoom(installation, links, options, progress.WriteLine);

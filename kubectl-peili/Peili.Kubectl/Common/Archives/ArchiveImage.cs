@@ -12,7 +12,7 @@ internal sealed record ArchiveImage(ImageReference? Name, Descriptor Target, IRe
     /// <summary>The tag that has left this digest behind, if the archive is a backup of loaded images.</summary>
     public ImageReference? FormerTag { get; init; }
 
-    /// <summary>The complete entries that containerd 2.1 and later fetch besides the one that they run.</summary>
+    /// <summary>The complete entries that some releases of containerd fetch besides the one that they run.</summary>
     public IReadOnlyList<ArchivePlatform> FurtherEntries { get; init; } = [];
 
     /// <summary>The manifests of such entries that are absent or incomplete.</summary>

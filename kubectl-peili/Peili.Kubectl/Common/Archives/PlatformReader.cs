@@ -49,8 +49,8 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
         var further = new List<ArchivePlatform>();
         var missing = new List<Digest>();
         var chosen = image.Platforms.Where(entry => entry.NodePlatforms.Count > 0).Select(entry => entry.Content.Manifest.Digest);
-        var fitting = image.NodePlatforms.SelectMany(node => ImageWalk.FindFitting(image.Target, node, ReadOrNote));
-        foreach (var manifest in fitting.ExceptBy(chosen, manifest => manifest.Step.Descriptor.Digest))
+        var fetched = image.NodePlatforms.SelectMany(node => ImageWalk.FindFetched(image.Target, node, ReadOrNote));
+        foreach (var manifest in fetched.ExceptBy(chosen, manifest => manifest.Step.Descriptor.Digest))
         {
             if (ReadFurtherEntry(manifest, image) is { } entry)
             {

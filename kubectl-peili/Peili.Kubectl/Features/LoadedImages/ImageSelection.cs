@@ -16,6 +16,9 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
     /// <summary>crane writes this tag into a Docker archive for a name by digest.</summary>
     private const string LostDigestTag = "i-was-a-digest";
 
+    /// <summary>The cluster's LoadedImages.</summary>
+    public IReadOnlyList<LoadedImage> Loaded { get; init; } = [];
+
     /// <summary>Returns one image for each valid name.</summary>
     /// <exception cref="UsageException">One new name is given for several images.</exception>
     public IReadOnlyList<ArchiveImage> Select(IReadOnlyList<ArchiveImage> images)
@@ -37,7 +40,7 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
             {
                 report.Skip(sameName.Key.ToString(), ReservedReason);
             }
-            else if (TryOrRefuse(() => Combine([.. sameName])) is { } image)
+            else if (TryOrRefuse(() => RequireEntries(Combine([.. sameName]), Loaded)) is { } image)
             {
                 selected.Add(image);
             }
@@ -76,24 +79,35 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
                 $"no node can run {image.Name}: it is built for {platforms}, and Peili's nodes are linux/amd64 or linux/arm64");
         }
 
-        return LimitEntries(image with { Platforms = [.. image.Platforms.Where(platform => platform.NodePlatforms.Count > 0)] });
+        return image with { Platforms = [.. image.Platforms.Where(platform => platform.NodePlatforms.Count > 0)] };
+    }
+
+    /// <summary>
+    /// Returns the image if every supported containerd can pull it. An index that is loaded already passes too: the nodes may have the
+    /// rest, and a backup must be able to restore what they had.
+    /// </summary>
+    /// <exception cref="LoadException">Not all entries that containerd fetches can be stored.</exception>
+    public static ArchiveImage RequireEntries(ArchiveImage image, IEnumerable<LoadedImage> loaded)
+    {
+        if (image.Manifests.Count() > LoadedContent.MaxManifests)
+        {
+            throw new LoadException($"{image.Name} has {image.Manifests.Count()} index entries that containerd fetches, and nodes store "
+                + $"at most {LoadedContent.MaxManifests}. Save it without its index");
+        }
+
+        var digest = image.Target.Digest.ToString();
+        if (image.MissingEntries is [var missing, ..] && !loaded.Any(other => other.Spec.Content?.Digest == digest))
+        {
+            throw new LoadException($"{image.Name} lacks the entry {missing} of its index, so some releases of containerd could not "
+                + "pull it. Save it with all entries for its platforms, or without its index");
+        }
+
+        return image;
     }
 
     /// <summary>Returns the last part of a name, with its tag or else its digest.</summary>
     public static string ShortNameOf(ImageReference name) =>
         name.Tag is null ? $"{name.BaseName}@{name.Digest}" : $"{name.BaseName}:{name.Tag}";
-
-    /// <summary>Leaves out the further entries if a LoadedImage cannot list them all. Older containerd releases need none.</summary>
-    private static ArchiveImage LimitEntries(ArchiveImage image)
-    {
-        if (image.Manifests.Count() <= LoadedContent.MaxManifests)
-        {
-            return image;
-        }
-
-        var further = image.FurtherEntries.Select(entry => entry.Content.Manifest.Digest);
-        return image with { FurtherEntries = [], MissingEntries = [.. image.MissingEntries, .. further] };
-    }
 
     private static string MediaTypeOf(ArchiveImage image) => image.Target.MediaType switch
     {
@@ -127,7 +141,7 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
             throw new LoadException($"several images would be named {images[0].Name}. Save and load them one by one");
         }
 
-        return distinct.Count == 1 ? distinct[0] : LimitEntries(MergedImage.Merge(distinct));
+        return distinct.Count == 1 ? distinct[0] : MergedImage.Merge(distinct);
 
         static IEnumerable<Digest> ConfigsOf(ArchiveImage image) => image.Platforms.Select(platform => platform.Content.Config.Digest);
     }

@@ -10,13 +10,13 @@ public static class IndexBuilder
 {
     /// <summary>Writes the index into a folder. Its <see cref="BuiltImage.Platforms"/> are the entries, in their order.</summary>
     public static async Task<BuiltImage> BuildAsync(
-        IReadOnlyList<EntryKind> kinds, int seed, string directory, CancellationToken cancellationToken)
+        IReadOnlyList<EntryKind> kinds, int seed, string directory, CancellationToken cancellationToken, long layerSize = 512)
     {
         var entries = new List<BuiltPlatform>();
         foreach (var kind in kinds)
         {
             var offset = kind is EntryKind.Gzip or EntryKind.Zstd ? 0 : (int)kind;
-            var layer = new LayerRecipe(512) { Gzip = true };
+            var layer = new LayerRecipe(layerSize) { Gzip = true };
             var recipe = new ImageRecipe { Seed = HashSeed(seed, offset), Layers = [layer, layer] };
             var image = await ImageBuilder.BuildAsync(recipe, directory, cancellationToken);
             entries.Add(kind switch

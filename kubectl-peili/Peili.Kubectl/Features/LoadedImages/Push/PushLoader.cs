@@ -124,13 +124,14 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
             }
 
             _catalog.AddUnstored(name, target.Digest);
-            if (image is null)
+            if (image is null && isAttachment)
             {
                 files.Complete(stored: []);
                 _writeLine($"{name}: accepted, but not stored: nodes need no signatures, SBOMs or attestations");
             }
             else
             {
+                // Its blobs stay in the buffer. containerd may fetch such an entry of an index, as it does an EROFS image.
                 _writeLine($"{name}: accepted, but not stored, because no node can run it. An index may still list it");
             }
         }
@@ -163,7 +164,7 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
 
         try
         {
-            var runnable = ImageSelection.KeepNodePlatforms(image);
+            var runnable = ImageSelection.RequireEntries(ImageSelection.KeepNodePlatforms(image), loaded.Images);
             var existing = await _room.AdmitAsync([runnable], cancellationToken);
             await UploadAsync(runnable, new LoadedBlobs(_links, existing), cancellationToken);
             return true;

@@ -153,7 +153,7 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         (await scene.PluginAsync(0, "load", scene.PathOf("index.tar"), "--copies", "1")).ShouldNotContain("warning");
 
         await Task.WhenAll(scene.Cluster.Nodes.Select((_, node) => scene.Cluster.PullAsync(node, scene.Name)));
-        (await scene.ReadAsync()).Spec.Content!.Manifests.ShouldBe(image.Platforms.Take(3).Select(entry => entry.Manifest.Digest));
+        (await scene.ReadAsync()).Spec.Content!.Manifests.ShouldBe(image.Platforms.Select(entry => entry.Manifest.Digest));
     }
 
     [Fact]
@@ -210,13 +210,12 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         var imageId = (await node.Containerd.ReadImageStatusAsync(Name, Cancellation))!.Id;
 
         await SmallDiskTests.FillAsync(node, thousandths: 840);
-        var large = await scene.WriteArchiveAsync(ImageRecipe.OneLayer(582, 50_000_000), $"{Domain}/large:1");
-        (await scene.PluginAsync(3, "load", large)).ShouldContain("the disk is too full");
 
-        // This one ends above 84.5 percent, so it fits only because kubelet could delete an old, unused image.
+        // This one would end above 84.5 percent. It is refused although kubelet could delete an old, unused image.
         const string Age = "touch -d yesterday /var/lib/containerd/io.containerd.content.v1.content/blobs/sha256/*";
         (await node.Machine.RunAsync("sh", ["-c", Age], Cancellation)).OutputOrThrow("touch");
-        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(ImageRecipe.OneLayer(587, 7_000_000), $"{Domain}/small:1"));
+        var small = await scene.WriteArchiveAsync(ImageRecipe.OneLayer(587, 7_000_000), $"{Domain}/small:1");
+        (await scene.PluginAsync(3, "load", small)).ShouldMatch($"node {node.Name}: the disk is too full: .* MiB are missing");
 
         // No other node has a copy from which the agent could restore it.
         await SmallDiskTests.FillAsync(node, thousandths: 900);

@@ -75,6 +75,21 @@ public sealed class PushTests(SharedRealCluster shared)
     }
 
     [Fact]
+    public async Task Crane_pushes_an_index_with_a_large_EROFS_entry_and_that_entry_is_stored()
+    {
+        Assert.SkipWhen(Client.Crane.WhyNot is not null, Client.Crane.WhyNot ?? "");
+        await using var scene = await LoadScene.StartAsync(shared, "push-erofs");
+        await using var listener = await PushListener.StartAsync(scene.Cluster.Kubernetes, Cancellation);
+        EntryKind[] kinds = [EntryKind.Gzip, EntryKind.Erofs];
+        var image = await IndexBuilder.BuildAsync(kinds, seed: 604, scene.PathOf("index"), Cancellation, layerSize: 5_000_000);
+
+        string[] push = ["push", await image.CompleteLayoutAsync(Cancellation), $"{listener.Address}/push-erofs:dev"];
+        (await listener.RunClientAsync(Client.Crane.Program, push, Cancellation)).OutputOrThrow("crane push");
+
+        (await scene.ReadAsync()).Spec.Content!.Manifests.ShouldBe(image.Platforms.Select(entry => entry.Manifest.Digest));
+    }
+
+    [Fact]
     public async Task Skopeo_pushes_by_digest_to_a_path_that_begins_with_a_host()
     {
         Assert.SkipWhen(Tools.TryFind("skopeo") is null, "skopeo is not on this machine (make setup)");
