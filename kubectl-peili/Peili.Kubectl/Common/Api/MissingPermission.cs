@@ -6,7 +6,7 @@ namespace Peili.Kubectl.Common.Api;
 /// <summary>Reads the missing permission from a refusal of the API server's authorizer.</summary>
 internal static partial class MissingPermission
 {
-    private const string Manual = "docs/security.md#permissions-of-the-plugin";
+    public const string Manual = "docs/security.md#permissions-of-the-plugin";
 
     /// <summary>Returns what to ask for; null if no permission is missing, as when admission has refused the request.</summary>
     public static string? Advise(string refusal)

@@ -32,6 +32,13 @@ internal static class WorkloadKinds
     public static bool IsBuiltIn(string apiVersion, string kind) =>
         BuiltIn.Any(known => known.Kind == kind && known.Group == apiVersion[..Math.Max(apiVersion.IndexOf('/'), 0)]);
 
+    /// <summary>Returns the name by which kubectl and roles refer to a kind, such as <c>cronjobs.batch</c>.</summary>
+    public static string NameOf(ResourceKind<WorkloadObject> kind) => $"{kind.Plural}.{kind.Group}".TrimEnd('.');
+
+    /// <summary>Returns true if such a name is that of a workload of Kubernetes itself, or of its revisions.</summary>
+    public static bool IsOfKubernetes(string name) =>
+        BuiltIn.Concat(Referring).Any(kind => kind.Group != CrdKinds.Group && NameOf(kind) == name);
+
     /// <summary>Returns the custom kinds in namespaces, and the groups whose servers do not respond.</summary>
     public static async Task<(IReadOnlyList<ApiResource> Kinds, IReadOnlyList<string> Failed)> DiscoverAsync(
         ApiClient client, CancellationToken cancellationToken)

@@ -53,7 +53,7 @@ internal static class WorkloadReader
         ResourceKind<WorkloadObject>[] kinds = [.. WorkloadKinds.BuiltIn, .. WorkloadKinds.Referring, .. custom.Select(WorkloadKinds.Of)];
         var nothing = new WorkloadObject();
         var lists = await ListAllAsync(client, kinds, new ListOptions(), Visit, cancellationToken);
-        var refused = lists.Where(list => list.Refusal is not null).Select(list => $"{list.Kind.Plural}.{list.Kind.Group}".TrimEnd('.'));
+        var refused = lists.Where(list => list.Refusal is not null).Select(list => WorkloadKinds.NameOf(list.Kind));
         return [.. refused, .. failedGroups];
 
         WorkloadObject Visit(WorkloadObject item, string apiVersion, string kind)

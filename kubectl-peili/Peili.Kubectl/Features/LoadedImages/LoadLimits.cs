@@ -77,13 +77,19 @@ internal sealed class LoadLimits
     /// <exception cref="LoadException">The images do not fit. The message has all remedies.</exception>
     public void Check(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
     {
+        if (Explain(images, existing) is { } message)
+        {
+            throw new LoadException(message);
+        }
+    }
+
+    /// <summary>Returns why the images do not fit, with all remedies; null if they do.</summary>
+    public string? Explain(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
         var names = images.Select(image => image.Name!).ToList();
         var forecast = Forecast(images, existing);
         string?[] problems = [ExplainNames(names), ExplainCount(forecast), ExplainBudget(forecast)];
-        if (problems.Any(problem => problem is not null))
-        {
-            throw new LoadException(string.Join('\n', problems.OfType<string>()));
-        }
+        return problems.Any(problem => problem is not null) ? string.Join('\n', problems.OfType<string>()) : null;
     }
 
     private static async Task AddPrefixesAsync(

@@ -90,14 +90,9 @@ internal static class LoadedImages
     }
 
     /// <summary>Records the time of a load that needs no upload. Returns the object as it is now; null if it is gone.</summary>
-    public static Task<LoadedImage?> StampAsync(ApiClient client, LoadedImage image, CancellationToken cancellationToken) =>
-        AnnotateAsync(client, image, LoadedImage.LoadedAtAnnotation, LoadedImage.FormatLoadedAt(DateTimeOffset.UtcNow), cancellationToken);
-
-    /// <summary>Sets an annotation, or removes it if the value is null. Returns the object as it is now; null if it is gone.</summary>
-    public static Task<LoadedImage?> AnnotateAsync(
-        ApiClient client, LoadedImage image, string key, string? value, CancellationToken cancellationToken)
+    public static Task<LoadedImage?> StampAsync(ApiClient client, LoadedImage image, CancellationToken cancellationToken)
     {
-        var annotations = new JsonObject { [key] = value };
+        var annotations = new JsonObject { [LoadedImage.LoadedAtAnnotation] = LoadedImage.FormatLoadedAt(DateTimeOffset.UtcNow) };
         var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
         return client.PatchAsync(CrdKinds.LoadedImage, image.Key, patch, cancellationToken);
     }

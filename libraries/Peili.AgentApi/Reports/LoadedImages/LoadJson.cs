@@ -4,5 +4,4 @@ namespace Peili.AgentApi.Reports.LoadedImages;
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(DiskRoom))]
-[JsonSerializable(typeof(string[]))]
 internal sealed partial class LoadJson : JsonSerializerContext;

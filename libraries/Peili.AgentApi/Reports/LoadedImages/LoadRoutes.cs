@@ -18,9 +18,6 @@ internal static class LoadRoutes
     /// <summary>GET returns a <see cref="DiskRoom"/>.</summary>
     public const string Room = "/loaded/room";
 
-    /// <summary>GET returns a JSON array with the digests of the loaded images that the node's containers use.</summary>
-    public const string Used = "/loaded/used";
-
     /// <summary>
     /// A query of <see cref="Missing"/>. The line of a blob that has partly arrived then ends with a space and the number of those bytes.
     /// </summary>

@@ -22,7 +22,7 @@ internal static class LoadedImageServices
 
         services.AddSingleton<LoadEndpoint>();
         services.AddRoute<LoadEndpoint>(Listener.Operations, LoadEndpoint.Has, endpoint => endpoint.HandleAsync);
-        services.AddSingleton<IOperationsRoutes, UsageEndpoint>();
+        services.AddSingleton<IOperationsRoutes, RoomEndpoint>();
         services.AddSingleton<IStatusSource, LoadingReport>();
         services.AddSingleton(provider => CreateLoadMethod(provider.GetRequiredService<LoadKeeper>()));
         services.AddSingleton(provider =>

@@ -19,7 +19,10 @@ internal sealed class HolderDisk(
     public bool Holds(LoadedImage image) => image.Status?.Nodes.Contains(node, StringComparer.Ordinal) == true;
 
     /// <summary>Returns true if the agent would accept the load once these images are gone.</summary>
-    public bool AcceptsLoadWithout(IEnumerable<LoadedImage> removed) => GrowthOf(ListStaying(removed), ListArriving()) <= room.Max;
+    public bool AcceptsLoadWithout(IEnumerable<LoadedImage> removed) => CountMissing(removed) <= 0;
+
+    /// <summary>Returns the bytes by which the load exceeds the agent's limit once these images are gone.</summary>
+    public long CountMissing(IEnumerable<LoadedImage> removed) => GrowthOf(ListStaying(removed), ListArriving()) - room.Free;
 
     /// <summary>
     /// Returns true if room is not short once these images are gone. Former digests must leave as much room as they take, up to

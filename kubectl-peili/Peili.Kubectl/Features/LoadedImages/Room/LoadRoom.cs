@@ -3,6 +3,7 @@ using Peili.AgentApi.Reports.LoadedImages;
 using Peili.Crds;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Common.Archives;
+using Peili.Kubectl.Common.Workloads;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages.Room;
@@ -118,6 +119,7 @@ internal sealed class LoadRoom(Installation installation, AgentLinks links, Load
         return [.. rooms.Keys.Order(StringComparer.Ordinal).Select(node => new HolderDisk(node, rooms[node], existing, loading))];
     }
 
+    /// <exception cref="LoadException">The load needs the room of former digests, and the user may not search for their users.</exception>
     private async Task ChooseAsync(RoomPlan plan, CancellationToken cancellationToken)
     {
         var formers = plan.ListFormers();
@@ -126,17 +128,32 @@ internal sealed class LoadRoom(Installation installation, AgentLinks links, Load
             return;
         }
 
-        var users = new FormerUsers(installation, links, formers);
-        await users.SearchAsync(cancellationToken);
-        plan.Choose(image => users.Find(image) is not null);
-        foreach (var former in formers.Where(image => users.Find(image) is not null).Take(MaxUsersShown))
+        var mentions = new ImageMentions(formers);
+        var unread = await mentions.SearchAsync(installation.Client, cancellationToken);
+        if (unread.Where(WorkloadKinds.IsOfKubernetes).ToList() is [_, ..] workloads)
         {
-            writeLine($"{former.Spec.Image}: kept for {users.Find(former)}");
+            var denial = "room is short, but no earlier build was unloaded, because these may use one and cannot be listed in all "
+                + $"namespaces: {string.Join(", ", workloads)}. "
+                + $"Unload builds by name, or ask for the role list-workloads: see {MissingPermission.Manual}";
+            if (plan.ExplainShortage() is { } shortage)
+            {
+                throw new LoadException($"{denial}\n{shortage}");
+            }
+
+            writeLine($"warning: {denial}");
+            return;
         }
 
-        foreach (var gap in users.Gaps)
+        plan.Choose(image => mentions.FindUser(image) is not null);
+        foreach (var former in formers.Where(image => mentions.FindUser(image) is not null).Take(MaxUsersShown))
         {
-            writeLine($"warning: {gap}");
+            writeLine($"{former.Spec.Image}: kept for {mentions.FindUser(former)}");
+        }
+
+        if (unread.Count > 0)
+        {
+            writeLine($"warning: could not check all workloads for former images, because these cannot be listed: {NameList.Join(unread)}. "
+                + "One that has no pod now can lose its image. Grant list on them in all namespaces");
         }
     }
 

@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Kubectl.Common.Archives;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages.Room;
 
@@ -21,6 +22,19 @@ internal sealed class RoomPlan(
     public bool IsShort => !IsWithinLimits || disks.Any(disk => !disk.HasRoomWithout(Removed, countsLoad: true));
 
     private IEnumerable<LoadedImage> Removed => _removals.Select(removal => removal.Image);
+
+    /// <summary>Returns why the load needs further removals; null if it fits, and only the reserve of a disk is short.</summary>
+    public string? ExplainShortage()
+    {
+        if (!IsWithinLimits)
+        {
+            return limits.Explain(images, ListStaying());
+        }
+
+        var formers = ListFormers();
+        var full = disks.FirstOrDefault(disk => !disk.AcceptsLoadWithout(Removed) && disk.AcceptsLoadWithout(Removed.Concat(formers)));
+        return full is null ? null : $"node {full.Node}: the disk is too full: {ByteCount.Format(full.CountMissing(Removed))} are missing";
+    }
 
     /// <summary>Adds removals that do not depend on the room. Call it before <see cref="Choose"/>.</summary>
     public void Add(IEnumerable<Removal> removals) => _removals.AddRange(removals);

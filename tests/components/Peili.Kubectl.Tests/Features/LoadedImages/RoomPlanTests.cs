@@ -51,9 +51,21 @@ public sealed class RoomPlanTests
     public async Task Builds_leave_a_reserve_on_the_disk_and_none_goes_for_a_load_that_cannot_fit(
         int diskMegabytes, int freeMegabytes, int loadMegabytes, string expected)
     {
-        var room = new DiskRoom(freeMegabytes * Megabyte, freeMegabytes * Megabyte, diskMegabytes * Megabyte);
+        var room = new DiskRoom(freeMegabytes * Megabyte, diskMegabytes * Megabyte);
 
         (await ChooseAsync("1Gi", room, loadMegabytes)).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData("5M", 100, "OverBudget")]
+    [InlineData("1Gi", 0, "node a: the disk is too full: .* are missing")]
+    [InlineData("1Gi", 1, "^$")]
+    public async Task Load_needs_removals_unless_only_the_reserve_of_a_disk_is_short(string maxSize, int freeMegabytes, string pattern)
+    {
+        var plan = await PlanAsync(maxSize, new DiskRoom(freeMegabytes * Megabyte, 1000 * Megabyte), loadMegabytes: 1, others: null);
+
+        plan.IsShort.ShouldBeTrue();
+        (plan.ExplainShortage() ?? "").ShouldMatch(pattern);
     }
 
     [Fact]
@@ -78,18 +90,23 @@ public sealed class RoomPlanTests
     private static async Task<string> ChooseAsync(
         string maxSize, DiskRoom? room = null, int loadMegabytes = 0, IEnumerable<LoadedImage>? others = null)
     {
+        var plan = await PlanAsync(maxSize, room, loadMegabytes, others);
+
+        plan.Choose(image => image.Spec.Image.EndsWith('1'));
+
+        plan.IsWithinLimits.ShouldBeTrue();
+        return string.Join(' ', plan.Removals.Select(removal => removal.Image.Spec.Image[^1]));
+    }
+
+    private static async Task<RoomPlan> PlanAsync(string maxSize, DiskRoom? room, int loadMegabytes, IEnumerable<LoadedImage>? others)
+    {
         var layout = new TestLayout();
         using var archive = await layout.Add(layout.Image("next"), Tag).OpenAsync();
         var mirror = new RegistryMirror { Spec = new() { LoadedImages = new() { MaxSize = maxSize } } };
         LoadedImage[] existing = [Former(4), Former(2), Former(1), Former(3), Build(5, Tag), .. others ?? []];
         var next = ImageSelection.ContentOf(archive.Images[0]) with { Size = loadMegabytes * Megabyte };
         HolderDisk[] disks = room is null ? [] : [new("a", room, existing, new Dictionary<string, LoadedContent> { [Tag] = next })];
-        var plan = new RoomPlan(new LoadLimits(new LoadOptions(null, "kubectl"), [mirror]), archive.Images, existing, disks);
-
-        plan.Choose(image => image.Spec.Image.EndsWith('1'));
-
-        plan.IsWithinLimits.ShouldBeTrue();
-        return string.Join(' ', plan.Removals.Select(removal => removal.Image.Spec.Image[^1]));
+        return new RoomPlan(new LoadLimits(new LoadOptions(null, "kubectl"), [mirror]), archive.Images, existing, disks);
     }
 
     private static LoadedImage Build(int number, string name) => LoadedImage.Of(name) with

@@ -12,7 +12,7 @@ public sealed class MovedTagTests(SharedRealCluster shared)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Former_digests_stay_until_room_is_short_and_then_the_oldest_without_a_container_goes()
+    public async Task Former_digests_go_only_if_room_is_short_and_all_workloads_of_Kubernetes_can_be_listed()
     {
         await using var scene = await LoadScene.StartAsync(shared, "moved-tag");
         var pipeline = await CreatePipelineAsync(scene);
@@ -22,15 +22,24 @@ public sealed class MovedTagTests(SharedRealCluster shared)
 
         third.Output.ShouldNotContain("cannot be listed");
         (await ListAsync()).ShouldBe([scene.Name, first.Name, second.Name], ignoreOrder: true);
-        (await scene.RunPodAsync(scene.Cluster.Nodes[0], "Always", first.Name)).ShouldBe("1 layers");
+        await scene.Cluster.KubectlAsync("create", "cronjob", "report", "-n=moved-tag", "--schedule=@yearly", $"--image={first.Name}");
         try
         {
             await SetBudgetAsync(scene, $"{(await scene.ReadAsync()).Spec.Content!.Size + 2_500_000}");
+            var archive = await scene.WriteArchiveAsync(LoadScene.Recipe(628, 1_000_000));
+            await GrantListAsync(scene, "pods,replicationcontrollers,deployments,replicasets,statefulsets,daemonsets,jobs");
+
+            var refusal = await scene.PluginAsync(1, "load", archive, "--kubeconfig", pipeline);
+
+            refusal.ShouldMatch("cronjobs.batch, controllerrevisions.apps.*list-workloads");
+            (await ListAsync()).ShouldBe([scene.Name, first.Name, second.Name], ignoreOrder: true);
+
+            await GrantListAsync(scene, "cronjobs,controllerrevisions");
             var fourth = await LoadAsync(628);
 
-            fourth.Output.ShouldContain($"{first.Name}: kept for a container on {scene.Cluster.Nodes[0].Name}");
+            fourth.Output.ShouldContain($"{first.Name}: kept for CronJob moved-tag/report");
             fourth.Output.ShouldContain($"{second.Name}: unloaded to make room");
-            fourth.Output.ShouldMatch("warning: .* cannot be listed: deployments.apps");
+            fourth.Output.ShouldMatch("warning: .* cannot be listed: imagesets.peili.dev");
             fourth.Output.ShouldNotContain("could not check the room");
             (await ListAsync()).ShouldBe([scene.Name, first.Name, third.Name], ignoreOrder: true);
         }
@@ -119,6 +128,15 @@ public sealed class MovedTagTests(SharedRealCluster shared)
     {
         var patch = new JsonObject { ["spec"] = new JsonObject { ["loadedImages"] = new JsonObject { ["maxSize"] = size } } };
         return scene.Cluster.KubectlAsync("patch", "registrymirror", "default", "--type=merge", "-p", patch.ToJsonString());
+    }
+
+    private static async Task GrantListAsync(LoadScene scene, string resources)
+    {
+        var first = resources.Split(',')[0];
+        await scene.Cluster.KubectlAsync("create", "clusterrole", $"list-{first}", "--verb=list", $"--resource={resources}");
+        await scene.Cluster.KubectlAsync("create", "clusterrolebinding", $"list-{first}", $"--clusterrole=list-{first}", "--user=pipeline");
+        await RealCluster.IsTrueAsync(
+            async () => (await scene.ShellAsync($"kubectl auth can-i list {first} -A --as=pipeline")).ExitCode == 0, "the role applies");
     }
 
     /// <summary>Returns the kubeconfig of a user that may load, but may not list workloads.</summary>
