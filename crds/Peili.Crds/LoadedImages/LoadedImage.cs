@@ -31,9 +31,6 @@ public sealed record LoadedImage : ApiObject
     /// <summary>Marks a name by digest that a tag has left behind, and has that tag. The plugin removes it if room is short.</summary>
     public const string FormerTagAnnotation = "peili.dev/former-tag";
 
-    /// <summary>The node on which the plugin last found a container of a former digest. It counts while that agent is silent.</summary>
-    public const string UsedOnAnnotation = "peili.dev/used-on";
-
     /// <summary>Name, content and number of copies.</summary>
     public LoadedImageSpec Spec { get; init => field = value ?? new LoadedImageSpec(); } = new();
 
