@@ -1,11 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Common.Archives;
 using Peili.Kubectl.Features.LoadedImages.Room;
 using Peili.Kubernetes.Rest;
+using Peili.Oci;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages;
@@ -22,6 +25,9 @@ internal sealed class ImageUploader(
 
     private const int MaxAdmissions = 4;
 
+    /// <summary>An upload gives up when so many nodes cannot store it.</summary>
+    private const int MaxRefusals = 8;
+
     /// <summary>Covers the failover of the operator.</summary>
     private static readonly TimeSpan s_operatorTimeout = TimeSpan.FromSeconds(45);
 
@@ -37,6 +43,7 @@ internal sealed class ImageUploader(
     private readonly ConcurrentDictionary<string, bool> _checkedRegistries = new(StringComparer.Ordinal);
     private volatile bool _hasReachedAgent;
     private bool _hasWarnedOfSingleNode;
+    private bool _hasNotedRegistry;
 
     /// <summary>Returns when one node has pinned the image, and the name means it. After a failure the name is as it was.</summary>
     /// <param name="image">An image with a name that <see cref="LoadRoom"/> has admitted.</param>
@@ -49,8 +56,8 @@ internal sealed class ImageUploader(
         var content = loaded.Widen(ImageSelection.ContentOf(image));
         if (image.MissingEntries.Select(digest => digest.ToString()).Except(content.Manifests).FirstOrDefault() is { } missing)
         {
-            writeLine($"warning: {image.Name} is loaded without the entry {missing} of its index, so containerd 2.1 and later may fail to "
-                + $"pull it. Save it with all entries for its platforms ({LoadedContent.MaxManifests} at most), or without its index");
+            writeLine($"warning: {image.Name} stays without the entry {missing} of its index, so some releases of containerd cannot "
+                + "pull it. Load it again with all entries for its platforms, or without its index");
         }
 
         var retry = CreateRetry(image.Name!.ToString());
@@ -95,18 +102,14 @@ internal sealed class ImageUploader(
         {
             progress.Say($"requesting the upload of {image.Name}");
             var wantsNewNode = retry.Failures > 0 && retry.Failures % FailuresPerNode == 0;
-            var begun = await request.BeginAsync(wantsNewNode, cancellationToken);
-            var accepted = await LoadedImages.WaitAsync(
-                installation, begun, LoadedImageStatus.Uploading, Stopwatch.GetTimestamp(), s_operatorTimeout, cancellationToken);
-            var node = accepted.Status!.UploadNode;
-            await links.UseAsync(node, agent => transfer.RunAsync(agent, request.Token, cancellationToken), cancellationToken);
+            var accepted = await TransferAsync(request, transfer, wantsNewNode, cancellationToken);
 
             progress.Say($"verifying the layers of {image.Name}");
             await verification;
             await room.KeepFormerAsync(accepted, content, cancellationToken);
             var committed = await request.CommitAsync(options.Copies, cancellationToken);
             writeLine($"{image.Name}: sent {image.Layers.Count(transfer.Sent.Contains)} of {image.Layers.Count()} layers "
-                + $"({ByteCount.Format(transfer.SentBytes)} of {ByteCount.Format(content.Size)}) to {node}");
+                + $"({ByteCount.Format(transfer.SentBytes)} of {ByteCount.Format(content.Size)}) to {accepted.Status!.UploadNode}");
             return committed;
         }
     }
@@ -123,6 +126,12 @@ internal sealed class ImageUploader(
             && await NameAdmission.CheckAsync(installation, name, cancellationToken) is { } warning)
         {
             writeLine($"warning: {warning}");
+        }
+
+        if (MayHaveRegistry(name) && !Interlocked.Exchange(ref _hasNotedRegistry, true))
+        {
+            writeLine($"note: a node without an agent, such as a new one, gets the registry's image for a name like {name}. Register new "
+                + $"nodes with the startup taint {Node.StartupTaint}, or load with --as {LoadedImageNames.DefaultDomain}/");
         }
 
         var retry = CreateRetry(image.Spec.Image);
@@ -148,6 +157,10 @@ internal sealed class ImageUploader(
 
     public void Dispose() => _diffIds.Dispose();
 
+    /// <summary>RFC 6761 reserves the domain <c>invalid</c>.</summary>
+    private static bool MayHaveRegistry(ImageReference name) =>
+        !RegistryName.WithoutPort(name.Registry).EndsWith(".invalid", StringComparison.OrdinalIgnoreCase);
+
     private static async Task WithdrawAsync(UploadRequest request)
     {
         try
@@ -159,6 +172,37 @@ internal sealed class ImageUploader(
         {
             await Console.Error.WriteLineAsync(
                 $"kubectl peili: cannot withdraw the upload; the operator does so in a minute: {failure.Message}");
+        }
+    }
+
+    /// <summary>
+    /// Sends the blobs to the node that the operator chooses, and returns the object that names it. The operator's report of a node's
+    /// room may be old, so a refusal makes it choose again, until it has no better node.
+    /// </summary>
+    private async Task<LoadedImage> TransferAsync(
+        UploadRequest request, BlobTransfer transfer, bool wantsNewNode, CancellationToken cancellationToken)
+    {
+        var refusals = new Dictionary<string, string>(StringComparer.Ordinal);
+        while (true)
+        {
+            var begun = await request.BeginAsync(wantsNewNode || refusals.Count > 0, cancellationToken);
+            var accepted = await LoadedImages.WaitAsync(
+                installation, begun, LoadedImageStatus.Uploading, Stopwatch.GetTimestamp(), s_operatorTimeout, cancellationToken);
+            var node = accepted.Status!.UploadNode;
+            try
+            {
+                await links.UseAsync(node, agent => transfer.RunAsync(agent, request.Token, cancellationToken), cancellationToken);
+                return accepted;
+            }
+            catch (AgentException refusal) when (refusal.StatusCode == HttpStatusCode.InsufficientStorage)
+            {
+                var isRepeated = refusals.ContainsKey(node);
+                refusals[node] = refusal.Message;
+                if (isRepeated || refusals.Count == MaxRefusals)
+                {
+                    throw new AgentException(string.Join("; ", refusals.Values), refusal);
+                }
+            }
         }
     }
 

@@ -53,6 +53,25 @@ public sealed class LoadTests(SharedRealCluster shared)
     }
 
     [Fact]
+    public async Task Unload_frees_the_data_of_an_image_that_all_nodes_have_pulled()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "load-free");
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(ImageRecipe.OneLayer(640, Megabyte)));
+        var blobs = (await scene.ReadAsync()).Spec.Content!.Blobs.Select(blob => blob.Digest).ToList();
+        await Task.WhenAll(scene.Cluster.Nodes.Select((_, node) => scene.Cluster.PullAsync(node, scene.Name)));
+
+        await scene.PluginAsync(0, "unload", scene.Name);
+
+        blobs.ShouldNotBeEmpty();
+        foreach (var node in scene.Cluster.Nodes)
+        {
+            await RealCluster.IsTrueAsync(
+                async () => !(await LoadScene.CtrAsync(node, "content", "ls", "-q")).Split('\n').Intersect(blobs).Any(),
+                $"{node.Name} has no blob of the image");
+        }
+    }
+
+    [Fact]
     public async Task Both_remedies_for_a_name_work_as_printed_and_other_tags_stay_with_their_registry()
     {
         await using var scene = await LoadScene.StartAsync(shared, "load-names");
@@ -65,9 +84,15 @@ public sealed class LoadTests(SharedRealCluster shared)
             var remedies = (await scene.PluginAsync(1, "load", archive)).Split('\n').Where(line => line.StartsWith(' ')).ToList();
 
             remedies.Count.ShouldBe(2);
-            (await scene.ShellAsync(remedies[0])).OutputOrThrow("--as").ShouldContain("local.peili.invalid/named:dev: loaded");
+            var renamed = (await scene.ShellAsync(remedies[0])).OutputOrThrow("--as");
+            renamed.ShouldContain("local.peili.invalid/named:dev: loaded");
+            renamed.ShouldNotContain("without an agent");
             (await scene.ShellAsync(remedies[1])).OutputOrThrow("patch");
-            (await scene.PluginAsync(0, "load", archive)).ShouldContain("sent 0 of");
+            var second = await scene.WriteArchiveAsync(LoadScene.Recipe(573, 1000, 1000).WithIndex(), $"{name}2");
+            var output = await scene.PluginAsync(0, "load", archive, second);
+            output.ShouldContain("sent 0 of");
+            output.Split('\n').Where(line => line.Contains("without an agent", StringComparison.Ordinal))
+                .ShouldHaveSingleItem().ShouldMatch("startup taint peili.dev/agent-not-ready.*--as local.peili.invalid/");
 
             var holders = (await scene.ReadAsync(name)).Status!.Nodes;
             var other = cluster.Nodes.First(node => !holders.Contains(node.Name));
