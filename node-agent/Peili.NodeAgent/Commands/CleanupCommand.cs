@@ -81,7 +81,7 @@ internal static class CleanupCommand
             HostsChange[] staged = leases == 0 ? [] : [new("the leases of staged images", HostsAction.Removed, $"leases: {leases}")];
             var pins = await new ImagePins(containerd).RemoveAllAsync(cancellationToken);
             LoadedNames.DeleteFile(statePath);
-            HostsChange[] held = pins == 0 ? staged : [.. staged, new("the pins of loaded images", HostsAction.Removed, $"images: {pins}")];
+            HostsChange[] held = pins == 0 ? staged : [.. staged, new("the pins of images", HostsAction.Removed, $"images: {pins}")];
             return manifests == 0 ? held : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}"), .. held];
         }
         catch (Exception exception) when (exception is RpcException or ArgumentException)

@@ -16,13 +16,17 @@ internal sealed class LoadLimits
 
     private readonly LoadOptions _options;
     private readonly List<RegistryMirror> _mirrors;
+
+    /// <summary>Also those that only inspect. An image is admitted only if each allows its name.</summary>
+    private readonly List<RegistryMirror> _allMirrors;
     private readonly List<string> _prefixes;
 
     /// <exception cref="LoadException">No RegistryMirror mirrors.</exception>
     public LoadLimits(LoadOptions options, IEnumerable<RegistryMirror> mirrors)
     {
         _options = options;
-        _mirrors = [.. mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)];
+        _allMirrors = [.. mirrors];
+        _mirrors = [.. _allMirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)];
         _prefixes = [.. _mirrors.SelectMany(mirror => mirror.Spec.LoadedImages.Prefixes)];
         if (_mirrors.Count == 0)
         {
@@ -68,7 +72,7 @@ internal sealed class LoadLimits
     {
         Check(images, existing);
         var refused = FindRefused(images.Select(image => image.Name!));
-        foreach (var mirror in refused.Count > 0 ? _mirrors : [])
+        foreach (var mirror in refused.Count > 0 ? _allMirrors : [])
         {
             await AddPrefixesAsync(installation.Client, mirror, refused, writeLine, cancellationToken);
         }
@@ -179,7 +183,7 @@ internal sealed class LoadLimits
         }
 
         message += "\nTo keep the name, add --allow-names, or allow it as follows. Whoever may load can then replace it on every node:";
-        var changes = _mirrors.Select(mirror => AdviceFor(mirror, SpecOf("prefixes", ListOf(mirror, FindPrefixes(mirror, refused)))));
+        var changes = _allMirrors.Select(mirror => AdviceFor(mirror, SpecOf("prefixes", ListOf(mirror, FindPrefixes(mirror, refused)))));
         return message + string.Concat(changes);
     }
 

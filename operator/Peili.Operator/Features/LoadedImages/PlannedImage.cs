@@ -17,8 +17,9 @@ internal sealed class PlannedImage
         Image = image;
         DownloadToken = DownloadTokens.Choose(image, last);
 
-        // The status may not show the last plan's check yet.
-        LastAdmission = last is not null && last.Image.Metadata.Uid == image.Metadata.Uid ? last.Admission : image.Status?.Admission;
+        // The status may not show the last plan's check yet, or another leader may have admitted the image since.
+        var isLastNewer = last is not null && last.Image.Metadata.Uid == image.Metadata.Uid && !image.IsAdmitted();
+        LastAdmission = isLastNewer ? last!.Admission : image.Status?.Admission;
         Admission = LastAdmission?.IsAbout(image.Spec) == true ? LastAdmission : null;
         if (last?.HasSpecOf(image) == true)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Google.Protobuf.Collections;
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
@@ -99,5 +100,5 @@ internal sealed class LastCopyGate(
         && reports.Of(name) is { IsReachable: true }
         && CopiesOf(name).Any(copy => copy.Digest == image.Spec.Content!.Digest && copy.State == CopyState.Held));
 
-    private IEnumerable<LoadedCopy> CopiesOf(string node) => reports.Of(node)?.Reply?.Loading?.Copies ?? [];
+    private RepeatedField<LoadedCopy> CopiesOf(string node) => reports.Of(node)?.Reply?.Loading?.Copies ?? [];
 }

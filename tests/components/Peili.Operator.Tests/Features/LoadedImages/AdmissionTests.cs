@@ -90,6 +90,14 @@ public sealed class AdmissionTests
         Plan([image], [s_erased], last: Plan([image], [s_allowing])).Images[0].Refusal.ShouldBeNull();
     }
 
+    [Fact]
+    public void Leader_that_returns_keeps_the_admission_of_another()
+    {
+        var image = Image(Tag, 1);
+
+        Plan([Store(image, s_allowing)], [s_erased], last: Plan([image], [s_erased])).Images[0].Refusal.ShouldBeNull();
+    }
+
     private static RegistryMirror Mirror(string name, params string[] prefixes) => new()
     {
         Metadata = new ObjectMeta { Name = name },

@@ -122,7 +122,7 @@ public sealed class DrainPlanTests
         failed.Report!.Reply!.Loading.Room = 0;
         failed.Report.Reply.Loading.Copies[0].FitsInDrain = true;
 
-        Decide(s_a.Cordoned(), failed).ShouldBe("a Blocked");
+        Decide(s_a.Cordoned(), failed).ShouldBe("a Blocked, c None");
     }
 
     [Theory]
