@@ -362,7 +362,8 @@ spec:
               allowUnverified:
                 description: >-
                   Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
-                  images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+                  images. Every pod may then be able to use a private image on these nodes. If the registry answers 404 for an image, and its
+                  repository has no grants, every pod can pull it from the nodes. Defaults to false.
                 type: boolean
                 default: false
               resources:
@@ -950,7 +951,8 @@ spec:
               allowUnverified:
                 description: >-
                   Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
-                  images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+                  images. Every pod may then be able to use a private image on these nodes. If the registry answers 404 for an image, and its
+                  repository has no grants, every pod can pull it from the nodes. Defaults to false.
                 type: boolean
                 default: false
               resources:

@@ -80,6 +80,8 @@ public sealed class AgentCallTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(() => kubelets.AllPods == 1, "a node has a pod");
         var puller = agents.Where(agent => agent.Watched.Images.Contains(Listed)).ShouldHaveSingleItem();
 
+        // The leap would make the operator forget a pod that its watch has not shown yet.
+        await StatusAsync(scene, status => status.Nodes.Pulling == 1);
         puller.Change(agent => agent.Watched = new WatchRequest());
         scene.Time.Leap(TimeSpan.FromMinutes(1));
         await Eventually.IsTrueAsync(() => puller.Watched.Images.Contains(Listed), "the agent has its list again");
@@ -183,6 +185,11 @@ public sealed class AgentCallTests(SharedControlPlane shared)
 
         await StatusAsync(scene, status => status.Images[0].DeletedAt is not null);
         await Eventually.IsTrueAsync(() => other.Watched.Kept.Contains(Listed), "the node serves the deleted image");
+        other.Watched.Unverified.ShouldBeEmpty();
+        await scene.KubectlAsync("patch", "imageset", "test", "--type=merge", "-p", """{"spec":{"allowUnverified":true}}""");
+        await Eventually.IsTrueAsync(() => other.Watched.Unverified.Contains(Listed), "it needs no grant");
+        await scene.KubectlAsync("patch", "imageset", "test", "--type=merge", "-p", """{"spec":{"allowUnverified":false}}""");
+        await Eventually.IsTrueAsync(() => other.Watched.Unverified.Count == 0, "it needs a grant again");
     }
 
     private static async Task<List<SimulatedAgent>> AddNodesAsync(OperatorScene scene, int count)

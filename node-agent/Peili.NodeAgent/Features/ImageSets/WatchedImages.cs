@@ -21,7 +21,7 @@ internal sealed class WatchedImages(
     {
         string[] names = [.. request.Images.Select(ImageReference.Normalize)];
         _watched = new Watched(request, names);
-        kept.Set(request.Kept.Select(ImageReference.Normalize), names);
+        kept.Set(request.Kept.Select(ImageReference.Normalize), request.Unverified.Select(ImageReference.Normalize), names);
         layers.SelectsWorkloads = request.SelectsWorkloads;
         filler.SetImages(names, request.Repositories);
         return new WatchReply();

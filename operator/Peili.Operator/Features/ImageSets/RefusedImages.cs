@@ -22,8 +22,8 @@ internal static class RefusedImages
         {
             sentences.Add($"Nodes have {Names.Of(notFound)}, but the registry responds with 404. Either it has deleted the image, or it "
                 + "hides the image from the credentials of the set. For a hidden image, add a Secret to spec.imagePullSecrets. "
-                + "To copy a deleted image, set spec.allowUnverified. Then every pod on the set's nodes can use the set's images "
-                + "without a pull secret, also private ones.");
+                + "To copy a deleted image, set spec.allowUnverified. Then every pod can pull it without a pull secret, even if it is "
+                + "only hidden, and pods on the set's nodes can use all images of the set.");
         }
 
         return sentences.Count == 0 ? null : string.Join(' ', sentences);

@@ -26,19 +26,23 @@ internal sealed class WatchList
     public WatchList(IReadOnlyCollection<ImageSet> sets)
     {
         var (images, kept) = (new SortedSet<string>(StringComparer.Ordinal), new SortedSet<string>(StringComparer.Ordinal));
+        var unverified = new SortedSet<string>(StringComparer.Ordinal);
         var listed = new List<string>();
         var bytes = 0;
-        foreach (var image in sets.OrderBy(set => set.Metadata.CreationTimestamp).ThenBy(set => set.Key.Name, StringComparer.Ordinal)
-            .SelectMany(SetImages.Of).OrderBy(image => image.Workload.Length > 0))
+        var oldestFirst = sets.OrderBy(set => set.Metadata.CreationTimestamp).ThenBy(set => set.Key.Name, StringComparer.Ordinal);
+        var entries = oldestFirst.SelectMany(SetImages.Of, (set, image) => (set.Spec, Image: image));
+        foreach (var (spec, image) in entries.OrderBy(entry => entry.Image.Workload.Length > 0))
         {
             var reference = ImageReferences.Of(image);
             string[] added = images.Contains(reference) ? [] : [reference];
             string[] keptNames = image.DeletedAt is null ? [] : KeptNamesOf(image);
-            var more = added.Concat(keptNames).Sum(name => Encoding.UTF8.GetByteCount(name) + Overhead);
+            var unverifiedNames = spec.AllowUnverified ? keptNames : [];
+            var more = added.Concat(keptNames).Concat(unverifiedNames).Sum(name => Encoding.UTF8.GetByteCount(name) + Overhead);
             if (images.Count + added.Length <= MaxImages && bytes + more <= AgentMethods.MaxWatchRequest)
             {
                 images.UnionWith(added);
                 kept.UnionWith(keptNames);
+                unverified.UnionWith(unverifiedNames);
                 bytes += more;
                 if (image.Workload.Length == 0)
                 {
@@ -52,6 +56,7 @@ internal sealed class WatchList
         }
 
         (Images, Kept) = ([.. images], [.. kept]);
+        Unverified = [.. unverified];
         _names = new(() => Images.ToDictionary(image => image, ImageReference.Normalize, StringComparer.Ordinal));
         _references = new(() => Images.DistinctBy(NameOf, StringComparer.Ordinal)
             .ToDictionary(image => NameOf(image)!, StringComparer.Ordinal));
@@ -59,7 +64,7 @@ internal sealed class WatchList
         ListedRepositories = [.. repositories.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         SelectsWorkloads = sets.Any(set => set.Spec.Workloads is not null);
         CommonVersion = ComputeCommonVersion();
-        Version = images.Count == 0 ? 0 : VersionOf([.. images, "", .. kept]);
+        Version = images.Count == 0 ? 0 : VersionOf([.. images, "", .. kept, .. unverified]);
     }
 
     public static WatchList Empty { get; } = new([]);
@@ -73,6 +78,9 @@ internal sealed class WatchList
 
     /// <summary>The names of the images that their registry has deleted. Every agent needs them.</summary>
     public IReadOnlyList<string> Kept { get; }
+
+    /// <summary>Those of <see cref="Kept"/> whose set has <c>allowUnverified</c>.</summary>
+    public IReadOnlyList<string> Unverified { get; }
 
     /// <summary>The repositories of the images in <c>spec.images</c>. Every agent needs them, to keep the layers of a first pull.</summary>
     public IReadOnlyList<string> ListedRepositories { get; }
@@ -107,7 +115,8 @@ internal sealed class WatchList
     public string ReferenceOf(string name) => _references.Value[name];
 
     /// <summary>Serializes the <see cref="WatchRequest"/>.</summary>
-    public byte[] ToRequest() => new WatchRequest { Version = Version, Images = { Images }, Kept = { Kept } }.ToByteArray();
+    public byte[] ToRequest() =>
+        new WatchRequest { Version = Version, Images = { Images }, Kept = { Kept }, Unverified = { Unverified } }.ToByteArray();
 
     private ulong ComputeCommonVersion()
     {
@@ -116,7 +125,7 @@ internal sealed class WatchList
             return 0;
         }
 
-        return VersionOf([SelectsWorkloads ? "workloads" : "", .. Kept, "", .. ListedRepositories]);
+        return VersionOf([SelectsWorkloads ? "workloads" : "", .. Kept, .. Unverified, "", .. ListedRepositories]);
     }
 
     /// <summary>The names under which pods ask for an image: as in the spec, as admitted, and by digest.</summary>

@@ -109,6 +109,7 @@ internal sealed class WatchRequests(
             var request = new WatchRequest { Version = version, Partial = true, SelectsWorkloads = published.SelectsWorkloads };
             request.Images.AddRange(names.Where(current.HasName).Select(current.ReferenceOf));
             request.Kept.AddRange(published.Kept);
+            request.Unverified.AddRange(published.Unverified);
             request.Repositories.AddRange(published.ListedRepositories);
             if (request.CalculateSize() > AgentMethods.MaxWatchRequest)
             {

@@ -117,7 +117,7 @@ public sealed class NamedPullTests(Nodes nodes)
         foreach (var isKept in new[] { false, true })
         {
             agent.Services.GetRequiredService<KeptImages>()
-                .Set(isKept ? ["registry.test/team/app:1", $"registry.test/team/app@{nodes.Image.Target}"] : [], []);
+                .Set(isKept ? ["registry.test/team/app:1", $"registry.test/team/app@{nodes.Image.Target}"] : [], [], []);
             foreach (var target in new[] { Tag, "/v2/team/app/manifests/1?ns=registry.test", $"/v2/team/app/manifests/{nodes.Image.Target}?ns=registry.test" })
             {
                 using var client = await RawClient.ConnectAsync(agent.Registry);

@@ -24,6 +24,20 @@ public sealed class ResolutionTableTests
         cells[1..].ShouldBe(columns.Select(column => Describe(new ResolutionPolicy(TagResolution.WhenUpstreamDown, column), evidence)));
     }
 
+    [Theory]
+    [InlineData(nameof(PrivateImages.Verified), nameof(RegistryVerdict.Missing), nameof(Access.Unknown), true)]
+    [InlineData(nameof(PrivateImages.Verified), nameof(RegistryVerdict.Outage), nameof(Access.Unknown), true)]
+    [InlineData(nameof(PrivateImages.Verified), nameof(RegistryVerdict.Missing), nameof(Access.Denied), false)]
+    [InlineData(nameof(PrivateImages.Verified), nameof(RegistryVerdict.Answers), nameof(Access.Unknown), false)]
+    [InlineData(nameof(PrivateImages.Refuse), nameof(RegistryVerdict.Missing), nameof(Access.Unknown), false)]
+    public void Unverified_image_is_open_unless_it_is_known_to_be_private(string setting, string verdict, string access, bool isOpen)
+    {
+        var policy = new ResolutionPolicy(TagResolution.WhenUpstreamDown, Enum.Parse<PrivateImages>(setting));
+        var evidence = new Evidence(Enum.Parse<RegistryVerdict>(verdict), IsTag: true, Enum.Parse<Access>(access));
+
+        policy.NodesResolve(evidence with { IsKept = true, IsUnverified = true }).ShouldBe(isOpen);
+    }
+
     [Fact]
     public void No_drawn_situation_breaks_a_promise()
     {

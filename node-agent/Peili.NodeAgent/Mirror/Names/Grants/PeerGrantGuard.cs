@@ -1,5 +1,6 @@
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Names.Resolving;
 
 namespace Peili.NodeAgent.Mirror.Names.Grants;
 
@@ -7,7 +8,7 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// With <c>Verified</c> and <c>Refuse</c>, keeps a pull without a grant from getting a private image's manifest from this node. So the
 /// settings of another pool open only the images that its own nodes hold.
 /// </summary>
-internal sealed class PeerGrantGuard(AgentOptions options, GrantStore store, PoolGrants pool, NamesWithoutRegistry loaded)
+internal sealed class PeerGrantGuard(AgentOptions options, GrantStore store, PoolGrants pool, NamesWithoutRegistry loaded, KeptImages kept)
 {
     /// <summary>Returns the refusal of a peer's request for a manifest; null if it is allowed.</summary>
     /// <param name="request">The request.</param>
@@ -22,7 +23,9 @@ internal sealed class PeerGrantGuard(AgentOptions options, GrantStore store, Poo
 
         var content = request.Content;
         var list = store.Get(content.QualifiedRepository);
-        var isOpen = list.IsPublic() || pool.IsListed(list.Repository) || list.IsImported(digest) || loaded.Contains(content);
+        var isUnverified = options.PrivateImages == PrivateImages.Verified && kept.IsUnverified(content) && !list.HasCredentials();
+        var isOpen = list.IsPublic() || pool.IsListed(list.Repository) || list.IsImported(digest) || loaded.Contains(content)
+            || isUnverified;
         return hasName && isOpen ? null : new Answer(RequestOutcome.Refused, RegistryError.Unknown(content.Path, "the pull has no grant"));
     }
 }

@@ -14,6 +14,12 @@ internal sealed record Evidence(RegistryVerdict Verdict, bool IsTag, Access Acce
     /// <summary>True if an ImageSet keeps the image although its registry has deleted it.</summary>
     public bool IsKept { get; init; }
 
+    /// <summary>
+    /// True for a kept image whose set has <c>allowUnverified</c>. No registry can give it a grant any more, so it needs none unless the
+    /// grants show its repository to be private.
+    /// </summary>
+    public bool IsUnverified { get; init; }
+
     /// <summary>True if the outage is a rate limit that wrong passwords may have caused.</summary>
     public bool MayBeLockout { get; init; }
 

@@ -9,6 +9,7 @@ namespace Peili.NodeAgent.Mirror.Names.Resolving;
 internal sealed class KeptImages
 {
     private volatile HashSet<string> _names = [];
+    private volatile HashSet<string> _unverified = [];
     private volatile HashSet<string> _watched = [];
 
     /// <summary>Called with an image that the registry did not have for a pull, and with whether it is watched.</summary>
@@ -16,15 +17,23 @@ internal sealed class KeptImages
 
     /// <summary>Replaces the images. Names are containerd's.</summary>
     /// <param name="names">The images that are kept.</param>
+    /// <param name="unverified">Those of them whose set has <c>allowUnverified</c>.</param>
     /// <param name="watched">The images of ImageSets that the operator has named to this node.</param>
-    public void Set(IEnumerable<string> names, IEnumerable<string> watched) =>
-        (_names, _watched) = (names.ToHashSet(StringComparer.Ordinal), watched.ToHashSet(StringComparer.Ordinal));
+    public void Set(IEnumerable<string> names, IEnumerable<string> unverified, IEnumerable<string> watched)
+    {
+        _names = names.ToHashSet(StringComparer.Ordinal);
+        _unverified = unverified.ToHashSet(StringComparer.Ordinal);
+        _watched = watched.ToHashSet(StringComparer.Ordinal);
+    }
 
     /// <summary>Returns true if the operator takes "not found" for this image to mean that the registry has deleted it.</summary>
     public bool IsWatched(ContentRequest question) => _watched.Contains(question.QualifiedName);
 
     /// <summary>Returns true if an image is kept.</summary>
     public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
+
+    /// <inheritdoc cref="Evidence.IsUnverified"/>
+    public bool IsUnverified(ContentRequest question) => _unverified.Contains(question.QualifiedName);
 
     /// <summary>Records that the registry did not have an image for a pull.</summary>
     public void ReportNotFound(ContentRequest question) => NotFound?.Invoke(question.QualifiedName, IsWatched(question));

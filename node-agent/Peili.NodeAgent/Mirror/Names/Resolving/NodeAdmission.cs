@@ -39,6 +39,7 @@ internal sealed class NodeAdmission(
     {
         IsListed = question.Registry is not null && RepositoryPrefix.AnyMatches(options.PublicImages, question.QualifiedRepository),
         IsKept = kept.Contains(question),
+        IsUnverified = kept.IsUnverified(question),
         IsRegistryOnly = registryOnly.Contains(question),
     };
 

@@ -33,7 +33,7 @@ internal sealed record ResolutionPolicy(TagResolution ResolveTags, PrivateImages
         }
 
         var isPublic = evidence.IsListed || evidence.Access == Access.Public;
-        var isGranted = isPublic || evidence.Access == Access.Granted;
+        var isGranted = isPublic || evidence is { Access: Access.Granted } or { IsUnverified: true, Access: Access.Unknown };
         var needsGrant = PrivateImages == PrivateImages.Verified;
         return evidence.Verdict switch
         {
