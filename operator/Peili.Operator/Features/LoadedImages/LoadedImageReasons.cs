@@ -23,7 +23,7 @@ internal static class LoadedImageReasons
     /// <remarks>Repair that agent. Until then its pods get no image, or an earlier one.</remarks>
     public const string NameUnconfirmed = nameof(NameUnconfirmed);
 
-    /// <summary><c>Degraded</c> is true: a RegistryMirror allows the name, but does not mirror it.</summary>
+    /// <summary><c>Degraded</c> is true: a RegistryMirror allows the name, but does not mirror it, or none mirrors it.</summary>
     /// <remarks>Change its <c>spec.registries</c> or <c>spec.filters</c>.</remarks>
     public const string NameExcluded = nameof(NameExcluded);
 

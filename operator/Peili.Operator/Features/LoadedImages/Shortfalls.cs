@@ -19,6 +19,12 @@ internal static class Shortfalls
         }
 
         var content = planned.Parsed!.Content!;
+        if (mirrors.FirstOrDefault() is { } first && !mirrors.Any(mirror => planned.BelongsTo(mirror.Spec)))
+        {
+            var remedy = MirrorScope.FindRemedy(first.Spec, planned.Parsed.Reference, content.Digest)!;
+            yield return new Shortfall(LoadedImageReasons.NameExcluded, "No RegistryMirror mirrors the name", remedy);
+        }
+
         foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned, content, wasConfirmed)).OfType<Shortfall>())
         {
             yield return shortfall;

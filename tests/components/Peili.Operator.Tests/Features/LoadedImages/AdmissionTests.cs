@@ -33,6 +33,21 @@ public sealed class AdmissionTests
         Describe([Store(Image(Tag, 1), s_allowing)], s_erased, other).ShouldBe("default: name and copy; gpu: ");
     }
 
+    [Fact]
+    public void Admitted_image_that_no_pool_mirrors_is_degraded()
+    {
+        var other = s_erased with { Spec = new RegistryMirrorSpec { Registries = ["docker.io"] } };
+        var copy = new LoadedCopy { Digest = DigestOf(1), State = CopyState.Held };
+        var holder = new LoadNode(NodeOf(other).Node, other.Spec, new LoadingStatus { Copies = { copy } });
+        var plan = new LoadPlan([Store(Image(Tag, 1), s_allowing)], [holder], new LoadAdmission([other], []), last: null);
+
+        var status = LoadStatusReport.Of(plan.Images[0], null, [new MirrorNodes(other)], null, DateTimeOffset.UnixEpoch);
+
+        var degraded = status.Find(LoadedImageStatus.Degraded).ShouldNotBeNull();
+        degraded.Reason.ShouldBe(LoadedImageReasons.NameExcluded);
+        degraded.Message.ShouldContain("Add corp.example to spec.registries");
+    }
+
     [Theory]
     [InlineData(MirrorMode.Mirror)]
     [InlineData(MirrorMode.Inspect)]
