@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Names.Grants;
 
 namespace Peili.NodeAgent.Features.ImageSets;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
-using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Node.Layers;
 
 namespace Peili.NodeAgent.Features.ImageSets;

@@ -91,12 +91,11 @@ internal sealed class PullReports(
     /// <summary>Returns null if the registry is slow. The request then goes on without the pull.</summary>
     private async Task<HostAnswer?> ReportAsync(ContentRequest manifest, PullCredentials credentials, CancellationToken cancellationToken)
     {
-        var resolution = recent.Find(manifest);
         var reporting = health.AskAsideAsync(new ProbeRequest(manifest.Registry!, manifest.Path)
         {
             Credentials = credentials,
             Purpose = ProbePurpose.Report,
-            Logins = resolution?.Credentials.Fingerprint == credentials.Fingerprint ? resolution.Request.Logins : null,
+            Logins = recent.FindAccepted(manifest, credentials)?.Request.Logins,
         });
         reporting.Detach(JobName);
         await Task.WhenAny(reporting, Task.Delay(ProbeTiming.Suspicion, time, cancellationToken));

@@ -36,7 +36,7 @@ internal sealed class LoadPlanner(
         var remaining = cache.Mirrors.Items.Values.Where(mirror => mirror.Metadata.DeletionTimestamp is null).ToList();
         var mirrors = remaining.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)
             .ToDictionary(mirror => mirror.Key.Name, mirror => new MirrorNodes(mirror), StringComparer.Ordinal);
-        var nodes = ObserveNodes(mirrors);
+        var nodes = ObserveNodes(mirrors, leaving: images.Count == 0 ? [] : exits.List());
         var admission = new LoadAdmission(remaining, images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
         var plan = new LoadPlan(images, nodes, admission, _plan);
         await requests.SendAsync(plan, nodes, cancellationToken);
@@ -76,10 +76,9 @@ internal sealed class LoadPlanner(
         select (image, node.Node);
 
     /// <summary>Adds each node with an agent to its RegistryMirror, and returns those that can load images.</summary>
-    private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors)
+    private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors, HashSet<string> leaving)
     {
         var now = time.GetUtcNow();
-        var leaving = exits.List();
         var nodes = new List<LoadNode>();
         foreach (var node in cache.Nodes.Items.Values.Where(addresses.HasAgent))
         {

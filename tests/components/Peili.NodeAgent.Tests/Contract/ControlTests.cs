@@ -9,7 +9,7 @@ using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Features.ImageSets;
-using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 using Peili.NodeAgent.Status.Control;
 using Peili.NodeAgent.Tests.Support;

@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.PullApi;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport.Files;

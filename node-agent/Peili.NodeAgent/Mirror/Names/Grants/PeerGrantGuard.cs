@@ -1,6 +1,5 @@
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Names.Resolving;
 
 namespace Peili.NodeAgent.Mirror.Names.Grants;
 

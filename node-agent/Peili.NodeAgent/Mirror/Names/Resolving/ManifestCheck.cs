@@ -68,11 +68,10 @@ internal sealed class ManifestCheck(
         ContentRequest content, PullCredentials credentials, CancellationToken cancellationToken)
     {
         var request = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials, Purpose = ProbePurpose.Download };
-        if (recent.Find(content) is { Answer: { Outcome: HostOutcome.Found } found } resolution
-            && resolution.Credentials.Fingerprint == credentials.Fingerprint)
+        if (recent.FindAccepted(content, credentials) is { } resolution)
         {
             // An image without an index has only the manifest that was just resolved.
-            if ((resolution.Content.Digest ?? found.Digest) == content.Digest)
+            if ((resolution.Content.Digest ?? resolution.Answer!.Digest) == content.Digest)
             {
                 return null;
             }

@@ -1,5 +1,7 @@
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.NodeAgent.Mirror.Names.Resolving;
@@ -17,6 +19,12 @@ internal sealed class RecentResolutions(TimeProvider time) : IDisposable
     public void Add(Resolution resolution) => _last.Set(resolution.Content.QualifiedRepository, resolution);
 
     public Resolution? Find(ContentRequest content) => _last.TryGet(content.QualifiedRepository, out var resolution) ? resolution : null;
+
+    /// <summary>Returns the last resolution if the registry has accepted it with these credentials, whose logins then count.</summary>
+    public Resolution? FindAccepted(ContentRequest content, PullCredentials credentials) =>
+        Find(content) is { Answer.Outcome: HostOutcome.Found } resolution && resolution.Credentials.Fingerprint == credentials.Fingerprint
+            ? resolution
+            : null;
 
     /// <summary>Records that no node has some content. containerd then has to reach the registry itself.</summary>
     public void OnMiss(ContentRequest content)

@@ -1,6 +1,6 @@
 using Peili.NodeAgent.Common.Protocol;
 
-namespace Peili.NodeAgent.Mirror.Names.Resolving;
+namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>
 /// Images that an ImageSet keeps although their registry has deleted them; the operator names them. The cluster serves them as in an
@@ -32,7 +32,7 @@ internal sealed class KeptImages
     /// <summary>Returns true if an image is kept.</summary>
     public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
 
-    /// <inheritdoc cref="Evidence.IsUnverified"/>
+    /// <summary>Returns true if an image is kept by a set with <c>allowUnverified</c>.</summary>
     public bool IsUnverified(ContentRequest question) => _unverified.Contains(question.QualifiedName);
 
     /// <summary>Records that the registry did not have an image for a pull.</summary>
