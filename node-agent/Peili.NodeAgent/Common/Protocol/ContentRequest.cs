@@ -8,8 +8,8 @@ internal sealed record ContentRequest(RegistryPath Path, string? Registry)
     /// <summary>True for the name of a pull that only this node's settings admit. A holder applies its own settings to it.</summary>
     public bool HasNoGrant { get; init; }
 
-    /// <summary>True if the pull reports this manifest to its registry, unless the holder sends a <see cref="LastPullHeader"/>.</summary>
-    public bool ClaimsReport { get; init; }
+    /// <summary>Null if the request has no part in a report of this manifest to its registry.</summary>
+    public ReportStep? Report { get; init; }
 
     public Digest? Digest => Path.Reference.Digest;
 

@@ -4,11 +4,13 @@ namespace Peili.NodeAgent.Common.Protocol;
 
 /// <summary>
 /// The header by which a holder passes on when the registry last saw a pull of a manifest. It has the age in seconds, because the clocks
-/// of nodes differ. A response has it only for a request that has it, and not if that request is to report the pull.
+/// of nodes differ. In a request, it has a <see cref="ReportStep"/>.
 /// </summary>
 internal static class LastPullHeader
 {
     public const string Name = "Peili-Last-Pull";
+
+    public static ReportStep? ReadStep(HttpRequest request) => Enum.TryParse<ReportStep>(request.Headers[Name], out var step) ? step : null;
 
     public static TimeSpan? Read(HttpResponseMessage response) =>
         response.Headers.TryGetValues(Name, out var values)

@@ -14,6 +14,9 @@ internal sealed class LastPulls(TimeProvider time) : IDisposable
 
     private const int MaxManifests = 4096;
 
+    /// <summary>A claim keeps other pulls from reporting for this long. So a report that fails is repeated, but not by every pull.</summary>
+    private static readonly TimeSpan s_claimLifetime = TimeSpan.FromMinutes(5);
+
     private readonly Lock _lock = new();
     private readonly ExpiringMap<string, (long RecordedAt, TimeSpan Age)> _pulls = new(MaxManifests, ReportInterval, time);
 
@@ -41,15 +44,23 @@ internal sealed class LastPulls(TimeProvider time) : IDisposable
         }
     }
 
-    /// <summary>As <see cref="FindAge"/>, but only one caller gets null. That one has to report, so its pull counts already.</summary>
-    public TimeSpan? Claim(ContentRequest manifest)
+    /// <summary>Records a step of a report. Returns the age before it, which is null only for the first of several claims.</summary>
+    public TimeSpan? Take(ContentRequest manifest, ReportStep step)
     {
         lock (_lock)
         {
             var age = FindAge(manifest);
-            if (age is null)
+            switch (step)
             {
-                Record(manifest, TimeSpan.Zero);
+                case ReportStep.Claim when age is null:
+                    Record(manifest, ReportInterval - s_claimLifetime);
+                    break;
+                case ReportStep.Seen:
+                    Record(manifest, TimeSpan.Zero);
+                    break;
+                case ReportStep.Refused:
+                    _pulls.Remove(manifest.QualifiedName);
+                    break;
             }
 
             return age;

@@ -33,9 +33,9 @@ internal sealed class PeerEndpoint(
             kept.Touch(digest);
             sessions.OnPeerRequest(digest);
             RelayHeaders.WriteZoneDelay(request.Response, pulls.OtherZones.Delay);
-            if (request.Http.Request.Headers.ContainsKey(LastPullHeader.Name))
+            if (LastPullHeader.ReadStep(request.Http.Request) is { } step)
             {
-                request.Response.OnStarting(() => WriteLastPullAsync(request));
+                request.Response.OnStarting(() => TakeReportStepAsync(request, step));
             }
 
             if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
@@ -66,9 +66,9 @@ internal sealed class PeerEndpoint(
     }
 
     /// <summary>Runs as late as possible: only a peer that gets the manifest goes on to report it.</summary>
-    private Task WriteLastPullAsync(MirrorRequest request)
+    private Task TakeReportStepAsync(MirrorRequest request, ReportStep step)
     {
-        if (request.Response.StatusCode == StatusCodes.Status200OK && lastPulls.Claim(request.Content) is { } age)
+        if (request.Response.StatusCode == StatusCodes.Status200OK && lastPulls.Take(request.Content, step) is { } age)
         {
             LastPullHeader.Write(request.Response, age);
         }

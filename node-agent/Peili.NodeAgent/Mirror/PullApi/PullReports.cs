@@ -47,7 +47,7 @@ internal sealed class PullReports(
     /// <summary>Returns the request with the step that reports it, once a node has delivered the manifest.</summary>
     public MirrorRequest Attach(MirrorRequest request, PullCredentials credentials) => request with
     {
-        Content = request.Content with { ClaimsReport = true },
+        Content = request.Content with { Report = ReportStep.Claim },
         ApproveAsync = holdersAge => ApproveAsync(request, credentials, holdersAge),
     };
 
@@ -68,47 +68,60 @@ internal sealed class PullReports(
             lastPulls.Record(manifest, age);
         }
 
-        if (lastPulls.Claim(manifest) is not null)
+        if (lastPulls.Take(manifest, ReportStep.Claim) is not null)
         {
             return true;
         }
 
-        TellHoldersAsync(manifest).Detach(JobName);
-        var answer = await ReportAsync(manifest, credentials, request.Http.RequestAborted);
-
-        // Where containerd keeps the pull's secret from the agent, only containerd can show a private image to be in use.
-        var mayNeedSecret = answer?.Outcome is HostOutcome.Refused or HostOutcome.Missing && !challenge.CanChallenge(request.Http);
-        if (!ManifestCheck.IsRefusal(answer, credentials) && !mayNeedSecret)
+        // If the registry is slow, the report goes on without the pull.
+        var reporting = ReportAsync(manifest, credentials, knowsSecret: challenge.CanChallenge(request.Http));
+        reporting.Detach(JobName);
+        await Task.WhenAny(reporting, Task.Delay(ProbeTiming.Suspicion, time, request.Http.RequestAborted));
+        if (!reporting.IsCompletedSuccessfully || await reporting is not { } refusal)
         {
             return true;
         }
 
         // containerd now asks the registry itself, which either counts the pull or refuses it too.
-        ContainerdAnswers.Fail(request.Http, StatusCodes.Status403Forbidden, $"{manifest.Registry} refuses it: {answer!.Message}");
+        ContainerdAnswers.Fail(request.Http, StatusCodes.Status403Forbidden, $"{manifest.Registry} refuses it: {refusal.Message}");
         return false;
     }
 
-    /// <summary>Returns null if the registry is slow. The request then goes on without the pull.</summary>
-    private async Task<HostAnswer?> ReportAsync(ContentRequest manifest, PullCredentials credentials, CancellationToken cancellationToken)
+    /// <summary>Returns the registry's refusal; null if the nodes may serve the manifest.</summary>
+    private async Task<HostAnswer?> ReportAsync(ContentRequest manifest, PullCredentials credentials, bool knowsSecret)
     {
-        var reporting = health.AskAsideAsync(new ProbeRequest(manifest.Registry!, manifest.Path)
+        var answer = await health.AskAsideAsync(new ProbeRequest(manifest.Registry!, manifest.Path)
         {
             Credentials = credentials,
             Purpose = ProbePurpose.Report,
             Logins = recent.FindAccepted(manifest, credentials)?.Request.Logins,
         });
-        reporting.Detach(JobName);
-        await Task.WhenAny(reporting, Task.Delay(ProbeTiming.Suspicion, time, cancellationToken));
-        return reporting.IsCompletedSuccessfully ? await reporting : null;
+
+        // Where containerd keeps the pull's secret from the agent, only containerd can show a private image to be in use.
+        var isLeftToContainerd = !knowsSecret && answer.Outcome is HostOutcome.Refused or HostOutcome.Missing;
+        if (answer.Outcome == HostOutcome.Found || isLeftToContainerd)
+        {
+            AnnounceAsync(manifest, ReportStep.Seen).Detach(JobName);
+            return isLeftToContainerd ? answer : null;
+        }
+
+        if (!ManifestCheck.IsRefusal(answer, credentials))
+        {
+            return null;
+        }
+
+        await AnnounceAsync(manifest, ReportStep.Refused);
+        return answer;
     }
 
-    /// <summary>Otherwise each holder would have another pull report the same manifest.</summary>
-    private async Task TellHoldersAsync(ContentRequest manifest)
+    /// <summary>Records how a report has ended, here and on the holders that later pulls ask.</summary>
+    private async Task AnnounceAsync(ContentRequest manifest, ReportStep step)
     {
-        var claim = new PeerRequest(HttpMethod.Head, manifest with { ClaimsReport = true }, ProbeTiming.Prompt);
-        foreach (var holder in await peers.LocateAsync(manifest, CancellationToken.None))
+        lastPulls.Take(manifest, step);
+        var head = new PeerRequest(HttpMethod.Head, manifest with { Report = step }, ProbeTiming.Prompt);
+        var holders = await peers.LocateAsync(manifest, CancellationToken.None);
+        foreach (var (answer, _) in await Task.WhenAll(holders.Select(holder => peers.SendAsync(head, holder, CancellationToken.None))))
         {
-            var (answer, _) = await peers.SendAsync(claim, holder, CancellationToken.None);
             answer.Dispose();
         }
     }

@@ -33,7 +33,7 @@ public sealed class PullReportTests
             await DownloadAsync(reports, manifest, minutes * TimeSpan.FromMinutes(1));
 
             scene.Last.Requests.Count.ShouldBe(isReported ? 1 : 0);
-            holders.Claims.ShouldBe(isReported ? [1, 2] : []);
+            holders.Steps.ShouldBe(isReported ? ["1 Seen", "2 Seen"] : []);
         });
 
     [Fact]
@@ -49,6 +49,26 @@ public sealed class PullReportTests
         await scene.Clock.DelayAsync(TimeSpan.FromMinutes(2));
         reports.MayBeDue(manifest).ShouldBeTrue();
     });
+
+    [Fact]
+    public Task Report_that_fails_costs_one_request_and_is_due_again_after_five_minutes() =>
+        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        {
+            using var holders = new FakeHolders();
+            var reports = CreateReports(scene, node, holders);
+            var manifest = await ResolveAsync(node);
+            scene.Last.AnonymousFailure = 429;
+            scene.Last.Requests.Clear();
+
+            await DownloadAsync(reports, manifest, holdersAge: null);
+
+            scene.Last.Requests.ShouldHaveSingleItem();
+            node.Probes.ShouldBe(0);
+            holders.Steps.ShouldBeEmpty();
+            reports.MayBeDue(manifest).ShouldBeFalse();
+            await scene.Clock.DelayAsync(TimeSpan.FromMinutes(5));
+            reports.MayBeDue(manifest).ShouldBeTrue();
+        });
 
     [Theory]
     [InlineData("docker.io", false)]
@@ -83,10 +103,10 @@ public sealed class PullReportTests
         return ActivatorUtilities.CreateInstance<PullReports>(node.Services, new LastPulls(scene.Clock), challenge, peers);
     }
 
-    /// <summary>Two holders that only record which of them was told of a report.</summary>
+    /// <summary>Two holders that only record what each was told of a report.</summary>
     private sealed class FakeHolders : HttpMessageHandler, IPeerLocator
     {
-        public List<int> Claims { get; } = [];
+        public List<string> Steps { get; } = [];
 
         public ValueTask<HolderLookup> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
             new(new HolderLookup([new Peer("a", new(IPAddress.Loopback, 1)), new Peer("b", new(IPAddress.Loopback, 2))], IsConclusive: true));
@@ -99,8 +119,7 @@ public sealed class PullReportTests
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            request.Headers.Contains(LastPullHeader.Name).ShouldBeTrue();
-            Claims.Add(request.RequestUri!.Port);
+            Steps.Add($"{request.RequestUri!.Port} {request.Headers.GetValues(LastPullHeader.Name).Single()}");
             return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK));
         }
     }

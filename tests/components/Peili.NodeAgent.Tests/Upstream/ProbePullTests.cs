@@ -25,6 +25,22 @@ public sealed class ProbePullTests
         pull.Judge(PullErrors.Classify(error, Marker, Url)).ShouldNotBeNull().Outcome.ToString().ShouldBe(outcome);
     }
 
+    [Theory]
+    [InlineData($"failed to copy: httpReadSeeker: failed open: unexpected status code {Agent}: 403 Forbidden", "Refused")]
+    [InlineData($"failed to copy: httpReadSeeker: failed open: unexpected status code {Agent}: 429 Too Many Requests", "RateLimited")]
+    [InlineData($"failed commit on ref \"index-{Marker}\": unexpected commit digest sha256:1, expected {Marker}", "Found")]
+    public async Task The_download_of_a_report_is_redirected_and_judged_by_the_pulls_error(string error, string outcome)
+    {
+        var pull = new ProbePull(Url, () => { }) { Purpose = ProbePurpose.Report };
+        var download = CreateRequest(HttpMethods.Get);
+
+        await pull.HandleAsync(CreateRequest(HttpMethods.Head));
+        await pull.HandleAsync(download);
+
+        download.Response.Headers.Location.ToString().ShouldBe(Url);
+        pull.Judge(PullErrors.Classify(error, Marker, Url)).ShouldNotBeNull().Outcome.ToString().ShouldBe(outcome);
+    }
+
     private static DefaultHttpContext CreateRequest(string method) => new()
     {
         Request = { Method = method, Path = new Uri(Agent).AbsolutePath, Headers = { Accept = PullBehavior.ResolutionAccept } },

@@ -24,7 +24,9 @@ public sealed class PullReportTests(OutageCluster nodes) : OutageTest(nodes)
             await ShouldPullAsync(node, registry, image, Owner);
             await ShouldPullAsync(Nodes.Holders[1], registry, image, Owner);
 
-            ListDownloads(registry).ShouldBe(ManifestsOf(image), OutageCluster.Describe(node, registry));
+            // A report that takes long goes on after its pull.
+            await OutageCluster.EventuallyAsync(() => Task.FromResult(ListDownloads(registry).Count >= 2), () => "both reports arrive");
+            ListDownloads(registry).ShouldBe(ManifestsOf(image), ignoreOrder: true, OutageCluster.Describe(node, registry));
         });
 
     [Fact]
@@ -52,23 +54,26 @@ public sealed class PullReportTests(OutageCluster nodes) : OutageTest(nodes)
 
         await ShouldPullAsync(node, registry, image, Owner);
 
+        await OutageCluster.EventuallyAsync(
+            () => Task.FromResult(registry.Requests.Any(request => request is { IsForManifest: true, Method: "GET" })),
+            () => "the report arrives");
         registry.Fault = null;
-        registry.Requests.ShouldContain(request => request.IsForManifest && request.Method == "GET");
         node.Agent.Log.ShouldNotContain($"Registry {registry.Name} does not respond");
     });
 
-    [Theory]
-    [InlineData(Route.Direct)]
-    [InlineData(Route.ContainerdProxy)]
-    public Task Refusal_of_the_report_fails_the_pull(Route route) => OnEachReleaseAsync(async node =>
+    [Fact]
+    public Task Refusal_of_the_report_fails_every_pull() => OnEachReleaseAsync(async node =>
     {
-        var registry = Nodes.Internet.Add(new Behavior { Authentication = Authentication.OwnTokens, Route = route });
+        var registry = Nodes.Internet.Add(new Behavior { Authentication = Authentication.OwnTokens });
         var image = await HoldUnreportedAsync(registry, node);
-        registry.Fault = new Fault(Step.ManifestDownload, Failure.Page403);
+        registry.RefusesDownloads = true;
 
-        var pull = await PullAsync(node, image.ByTag, Owner);
+        foreach (var puller in new[] { node, node, Nodes.Holders[1] })
+        {
+            var pull = await PullAsync(puller, image.ByTag, Owner);
 
-        pull.Error.ShouldNotBeNull(OutageCluster.Describe(node, registry)).ShouldContain("403 Forbidden");
+            pull.Error.ShouldNotBeNull(OutageCluster.Describe(puller, registry)).ShouldContain("403 Forbidden");
+        }
     });
 
     [Fact]

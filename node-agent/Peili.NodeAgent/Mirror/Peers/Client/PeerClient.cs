@@ -73,9 +73,9 @@ internal sealed class PeerClient : IDisposable
             request.Headers.TryAddWithoutValidation(NameHeaders.ChecksGrants, "true");
         }
 
-        if (content.ClaimsReport)
+        if (content.Report is { } step)
         {
-            request.Headers.TryAddWithoutValidation(LastPullHeader.Name, "claim");
+            request.Headers.TryAddWithoutValidation(LastPullHeader.Name, step.ToString());
         }
 
         if (architecture is not null)

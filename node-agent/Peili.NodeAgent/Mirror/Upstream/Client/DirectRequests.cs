@@ -138,6 +138,12 @@ internal sealed partial class DirectRequests(
             return null;
         }
 
+        // A report begins no outage, and containerd would only repeat it to a host that is overloaded.
+        if (request.Purpose == ProbePurpose.Report && answer.Outcome is HostOutcome.RateLimited or HostOutcome.ServerError)
+        {
+            return null;
+        }
+
         // Without an account of its own, containerd has the same anonymous token, and gets the same 404.
         var isMissingForAll = answer.Outcome == HostOutcome.Missing && HasAccount(url) == false;
         if (exchange.WasChallenged && request.Credentials == PullCredentials.None && !isMissingForAll)

@@ -79,6 +79,9 @@ public sealed partial class FakeRegistry
     /// <summary>True if the password of <see cref="Owner"/> is no longer valid.</summary>
     public bool IsOwnerRevoked { get; set; }
 
+    /// <summary>True to refuse the GET of each manifest, as a policy on downloads does. HEAD works.</summary>
+    public bool RefusesDownloads { get; set; }
+
     /// <summary>A manifest that gets 412, as a vulnerable one does at Harbor.</summary>
     public string? VulnerableManifest { get; set; }
 
@@ -311,6 +314,10 @@ public sealed partial class FakeRegistry
         else if (manifest.Digest == VulnerableManifest)
         {
             await SendErrorAsync(context, 412, "PROJECTPOLICYVIOLATION");
+        }
+        else if (RefusesDownloads && !isHead)
+        {
+            await SendErrorAsync(context, 403, "DENIED");
         }
         else if ((FaultAt(Step.StoredManifest) ?? (isHead ? null : FaultAt(Step.ManifestDownload))) is { } fault)
         {
