@@ -71,10 +71,32 @@ internal sealed class LoadLimits
         CancellationToken cancellationToken)
     {
         Check(images, existing);
-        var refused = FindRefused(images.Select(image => image.Name!));
-        foreach (var mirror in refused.Count > 0 ? _allMirrors : [])
+        var moving = FindMovingAdmitted(images, existing);
+        var lacking = FindRefused(images.Select(image => image.Name!)).Union(_options.AllowsNames ? moving : []).ToList();
+        foreach (var mirror in _allMirrors.Where(mirror => FindLacking(mirror, lacking).Count > 0))
         {
-            await AddPrefixesAsync(installation.Client, mirror, refused, writeLine, cancellationToken);
+            await AddPrefixesAsync(installation.Client, mirror, lacking, writeLine, cancellationToken);
+        }
+
+        foreach (var warning in ListWithdrawals(images, existing))
+        {
+            writeLine($"warning: {warning}");
+        }
+    }
+
+    /// <summary>Describes the pools that resolve an admitted tag now, and will not resolve its new image.</summary>
+    public IEnumerable<string> ListWithdrawals(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var moving = _options.AllowsNames ? [] : FindMovingAdmitted(images, existing);
+        foreach (var mirror in _mirrors)
+        {
+            var names = FindLacking(mirror, moving).FindAll(name => MirrorScope.FindRemedy(mirror.Spec, name, digest: "") is null);
+            if (names.Count > 0)
+            {
+                var advice = AdviceFor(mirror, SpecOf("prefixes", ListOf(mirror, FindPrefixes(mirror, names))));
+                yield return $"the RegistryMirror {mirror.Key.Name} does not allow {NameList.Join(names, MaxNamesInMessage)}, so its pods "
+                    + $"get the registry's image, or none, in place of the new build. Allow it:{advice}";
+            }
         }
     }
 
@@ -96,6 +118,17 @@ internal sealed class LoadLimits
         return problems.Any(problem => problem is not null) ? string.Join('\n', problems.OfType<string>()) : null;
     }
 
+    /// <summary>Returns the admitted tags that get another image, which is checked anew.</summary>
+    private static List<ImageReference> FindMovingAdmitted(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var digests = existing.Where(image => image.IsAdmitted()).ToLookup(image => image.Spec.Image, image => image.Spec.Content!.Digest);
+        var moving = images.Where(image => digests[$"{image.Name}"].Any(digest => digest != $"{image.Target.Digest}"));
+        return [.. moving.Select(image => image.Name!)];
+    }
+
+    private static List<ImageReference> FindLacking(RegistryMirror mirror, List<ImageReference> names) =>
+        names.FindAll(name => !LoadedImageNames.IsAllowed(mirror.Spec.LoadedImages.Prefixes, name.ToString()));
+
     private static async Task AddPrefixesAsync(
         ApiClient client,
         RegistryMirror mirror,
@@ -105,8 +138,7 @@ internal sealed class LoadLimits
     {
         for (var attempt = 1; ; attempt++)
         {
-            var lacking = refused.FindAll(name => !LoadedImageNames.IsAllowed(mirror.Spec.LoadedImages.Prefixes, name.ToString()));
-            var added = FindPrefixes(mirror, lacking);
+            var added = FindPrefixes(mirror, FindLacking(mirror, refused));
             var patch = new JsonObject { ["spec"] = SpecOf("prefixes", ListOf(mirror, added)) };
 
             // The patch replaces the list, and must not undo another change. Each status of the operator is a conflict too.

@@ -42,6 +42,31 @@ public sealed class LoadLimitsTests
     }
 
     [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(false, false, false)]
+    [InlineData(true, true, false)]
+    public async Task New_build_of_an_admitted_tag_names_the_pool_that_loses_it(bool isAdmitted, bool allowsNames, bool warns)
+    {
+        const string Name = "other.example/app:1";
+        var layout = new TestLayout();
+        using var archive = await layout.Add(layout.Image("two"), Name).OpenAsync();
+        var content = ImageSelection.ContentOf(archive.Images[0]) with { Digest = $"sha256:{1:x64}" };
+        var admission = new LoadedAdmission { Image = Name, Digest = content.Digest, RefusedBy = isAdmitted ? [] : ["gpu"] };
+        var stored = new LoadedImage { Spec = new() { Image = Name, Content = content }, Status = new() { Admission = admission } };
+        RegistryMirror[] mirrors =
+        [
+            new() { Metadata = new() { Name = "default" }, Spec = new() { LoadedImages = new() { Prefixes = ["other.example"] } } },
+            new() { Metadata = new() { Name = "gpu" } },
+        ];
+
+        var limits = new LoadLimits(new LoadOptions("load x", "kubectl") { AllowsNames = allowsNames }, mirrors);
+
+        var warnings = string.Concat(limits.ListWithdrawals(archive.Images, [stored]));
+        warnings.Contains("patch registrymirror gpu", StringComparison.Ordinal).ShouldBe(warns);
+        warnings.ShouldNotContain("registrymirror default");
+    }
+
+    [Theory]
     [InlineData(6, "a.io/one a.io/team/x a.io/team/y a.io/two b.io/deep/er/z")]
     [InlineData(4, "a.io/one a.io/team a.io/two b.io/deep/er/z")]
     [InlineData(3, "a.io b.io/deep/er/z")]
