@@ -16,7 +16,7 @@ internal static class ImageSetReasons
     /// <summary><c>Ready</c> is false: nodes are still pulling, and no pull has failed.</summary>
     public const string Pulling = nameof(Pulling);
 
-    /// <summary><c>Ready</c> is false: no selected node belongs to a RegistryMirror.</summary>
+    /// <summary><c>Ready</c> is false: each selected node is cordoned, or belongs to no RegistryMirror.</summary>
     /// <remarks>Check the node selectors of the ImageSet and of the RegistryMirrors.</remarks>
     public const string NoNodes = nameof(NoNodes);
 

@@ -162,7 +162,7 @@ internal static class SetStatusReport
         if (seen.Nodes.Count == 0)
         {
             return seen.Unavailable.Count == 0
-                ? (Ready, "False", NoNodes, "No selected node belongs to a RegistryMirror.")
+                ? (Ready, "False", NoNodes, "Each selected node is cordoned, or belongs to no RegistryMirror.")
                 : (Ready, "False", "NoAvailableNodes", $"None of the selected nodes can have images.{unavailable}");
         }
 

@@ -50,9 +50,11 @@ internal sealed class DrainController(
         var guards = cache.Pods.Items.Values.Where(GuardPod.IsGuard).ToList();
         var images = cache.LoadedImages.Items.Values.ToList();
         var now = time.GetUtcNow();
-        var decisions = new DrainPlan(images, images.Count == 0 ? [] : [.. ListNodes(exits.List())], guards, now).Decisions;
+        var plan = new DrainPlan(images, images.Count == 0 ? [] : [.. ListNodes(exits.List())], guards, now);
+        var decisions = plan.Decisions;
         var changes = new GuardChanges(decisions, guards, now);
         events.Record(decisions.Values, changes.TimedOut);
+        events.RecordLackOfRoom(plan.WithoutRoom);
 
         _missing = changes.Create.ToDictionary(guard => guard.Node.Name, StringComparer.Ordinal);
         var needsProgram = guards.Count > 0 || _missing.Count > 0;

@@ -4,10 +4,23 @@ using Peili.Operator.Common;
 
 namespace Peili.Operator.Features.LoadedImages.Drains;
 
-/// <summary>Records on a Node that its drain waits, and that the wait has timed out. Each happens once for a drain.</summary>
+/// <summary>Records on a Node that its drain waits, and that it gives up a last copy. Each happens once for a drain.</summary>
 internal sealed class DrainEvents(EventRecorder events)
 {
     private HashSet<string> _waiting = [];
+    private HashSet<string> _withoutRoom = [];
+
+    public void RecordLackOfRoom(IReadOnlyList<DrainDecision> decisions)
+    {
+        foreach (var (node, _, image) in decisions.ExceptBy(_withoutRoom, decision => decision.Node.Name))
+        {
+            var message = $"The drain does not wait, although the node has the last copy of {image}: the other nodes lack disk space. "
+                + "Keep the node until it is copied.";
+            events.Record(Kinds.Node, node.Node, isWarning: true, EventReasons.DrainTimedOut, "Drain", message);
+        }
+
+        _withoutRoom = decisions.Select(decision => decision.Node.Name).ToHashSet(StringComparer.Ordinal);
+    }
 
     public void Record(IEnumerable<DrainDecision> decisions, IReadOnlyList<DrainDecision> timedOut)
     {

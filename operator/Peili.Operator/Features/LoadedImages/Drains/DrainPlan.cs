@@ -12,6 +12,7 @@ namespace Peili.Operator.Features.LoadedImages.Drains;
 internal sealed class DrainPlan
 {
     private readonly Dictionary<string, DrainDecision> _decisions = new(StringComparer.Ordinal);
+    private readonly List<DrainDecision> _withoutRoom = [];
 
     /// <summary>
     /// The nodes that a drain can wait for, grouped so that all of a group accept the same images. A cordoned one counts: it returns, or
@@ -57,6 +58,9 @@ internal sealed class DrainPlan
     /// <summary>The decisions by the name of the node. All other nodes need no guard.</summary>
     public IReadOnlyDictionary<string, DrainDecision> Decisions => _decisions;
 
+    /// <summary>The leaving nodes whose drain does not wait for a last copy, because all other nodes lack the disk space.</summary>
+    public IReadOnlyList<DrainDecision> WithoutRoom => _withoutRoom;
+
     /// <summary>Returns false for an image without content, and for a refused one. Waiting would not save it.</summary>
     public static bool GetsCopies(LoadedImage image) => image.Spec.Content is not null
         && image.Status?.Find(LoadedImageStatus.Ready)?.Reason is not (LoadedImageReasons.InvalidImage or LoadedImageReasons.NameReserved
@@ -99,6 +103,11 @@ internal sealed class DrainPlan
             var outlastsOthers = pools.Count > 0 && !others.Any() && IsWaiting(node);
             if (!targets.Any() && !outlastsOthers)
             {
+                if (state == CopyState.Held && node.Node.IsLeaving && others.Any())
+                {
+                    _withoutRoom.Add(new DrainDecision(node, DrainRule.None, image));
+                }
+
                 continue;
             }
 

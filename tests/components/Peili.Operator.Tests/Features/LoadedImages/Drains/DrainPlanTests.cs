@@ -138,6 +138,20 @@ public sealed class DrainPlanTests
     }
 
     [Fact]
+    public void Drain_that_cannot_wait_for_lack_of_room_is_reported()
+    {
+        var full = DrainNodes.Of("c", CopyState.Failed);
+
+        ListWithoutRoom(s_a.Cordoned(), full).ShouldBe(["a"]);
+        ListWithoutRoom(s_a, full).ShouldBeEmpty();
+        ListWithoutRoom(s_a.Cordoned(), s_b, full).ShouldBeEmpty();
+        ListWithoutRoom(s_a.Cordoned()).ShouldBeEmpty();
+
+        static IEnumerable<string> ListWithoutRoom(params DrainNode[] nodes) =>
+            new DrainPlan([s_image], nodes, [], DrainNodes.Now).WithoutRoom.Select(decision => decision.Node.Name);
+    }
+
+    [Fact]
     public void Last_copy_holds_its_drain_while_the_other_nodes_are_cordoned()
     {
         Decide(s_a, s_empty.Cordoned()).ShouldBe("a Blocked");
