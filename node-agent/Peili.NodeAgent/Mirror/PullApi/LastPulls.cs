@@ -14,7 +14,7 @@ internal sealed class LastPulls(TimeProvider time) : IDisposable
 
     private const int MaxManifests = 4096;
 
-    /// <summary>A claim keeps other pulls from reporting for this long. So a report that fails is repeated, but not by every pull.</summary>
+    /// <summary>A claim keeps others from reporting for this long. So a report that fails is repeated, but not by every pull.</summary>
     private static readonly TimeSpan s_claimLifetime = TimeSpan.FromMinutes(5);
 
     private readonly Lock _lock = new();
