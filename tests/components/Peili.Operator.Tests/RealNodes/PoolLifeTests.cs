@@ -42,9 +42,9 @@ public sealed class PoolLifeTests
 
         await cluster.KubectlAsync("delete", "registrymirror", "gpu");
         await CheckAsync("system", "system", "system", "system");
-        var warnings = await cluster.KubectlAsync(
-            "get", "events", "-A", "--field-selector=involvedObject.kind=RegistryMirror,type=Warning", "-o", "jsonpath={.items[*].reason}");
-        warnings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Except(["UpstreamDown"]).ShouldBeEmpty();
+        const string Unexpected = "--field-selector=involvedObject.kind=RegistryMirror,type=Warning,reason!=UpstreamDown";
+        const string Texts = "jsonpath={range .items[*]}{.reason}: {.message}{end}";
+        (await cluster.KubectlAsync("get", "events", "-A", Unexpected, "-o", Texts)).ShouldBeEmpty();
 
         // Peili is uninstalled while the holders move. It deletes spot before system, which can move them once more.
         await LabelAsync("spot", names[1], names[2], names[3]);
