@@ -23,11 +23,9 @@ public sealed class RefusalTests
     [Tier(Tier.E2E)]
     public async Task A_refusal_is_reported_and_an_image_that_no_node_has_is_none()
     {
-        // An import would be open to every pod, so the image gets the label of a pull.
         var image = TestImage.Create("registry.test/team/app:1", layers: 1, layerSize: 100);
         await using var containerd = await ContainerdProcess.StartAsync();
-        await containerd.ImportAsync(image);
-        await containerd.CtrAsync("content", "label", $"{image.Target}", "containerd.io/distribution.source.registry.test=team/app");
+        await containerd.ImportAsPulledAsync(image);
         await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
         using var hosts = new TestDirectory();
         Directory.CreateDirectory(hosts.PathOf("registry.test"));

@@ -38,11 +38,9 @@ public sealed class HolderRefusalTests(Nodes nodes)
     [Tier(Tier.E2E)]
     public async Task Unverified_image_is_served_until_its_repository_is_known_to_be_private()
     {
-        // An import would be open to every pod, so the image gets the label of a pull.
         var image = TestImage.Create("registry.test/team/app:1", layers: 1, layerSize: 100);
         await using var containerd = await ContainerdProcess.StartAsync();
-        await containerd.ImportAsync(image);
-        await containerd.CtrAsync("content", "label", $"{image.Target}", "containerd.io/distribution.source.registry.test=team/app");
+        await containerd.ImportAsPulledAsync(image);
         await using var holder = await TestAgent.StartAsync(
             containerd,
             [],
