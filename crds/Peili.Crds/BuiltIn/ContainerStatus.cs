@@ -10,6 +10,8 @@ internal sealed record ContainerStatus
 
     public bool Ready { get; init; }
 
+    public int RestartCount { get; init; }
+
     public ContainerState? State { get; init; }
 
     public ContainerState? LastState { get; init; }

@@ -1,3 +1,5 @@
+using Peili.Crds.BuiltIn;
+
 namespace Peili.Kubectl.Features.Install;
 
 /// <summary>A fault that only an administrator can repair. It ends a wait before the timeout.</summary>
@@ -10,4 +12,11 @@ internal sealed record Obstacle(string Cause, TimeSpan Patience)
 
     /// <summary>Waits longer, because a healthy cluster can have this fault briefly, as while its network starts.</summary>
     public static Obstacle Likely(string cause) => new(cause, TimeSpan.FromSeconds(60));
+
+    /// <summary>A pod that does not run. One restart can mend it, as after the operator has lost its Lease on a busy API server.</summary>
+    public static Obstacle OfFailing(Pod pod, string cause)
+    {
+        var keepsEnding = pod.Status?.ContainerStatuses?.Any(container => container.RestartCount > 1) == true;
+        return keepsEnding ? Certain(cause) : Likely(cause);
+    }
 }

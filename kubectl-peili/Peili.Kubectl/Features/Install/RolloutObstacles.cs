@@ -46,9 +46,7 @@ internal static class RolloutObstacles
         {
             // The operator reports no failure while it delivers the image, or while the node restarts.
             var isFailing = startup.MirrorOf(node)?.Status?.Conditions.Any(one => one is { Type: "Degraded", Status: "True" }) == true;
-            var text = $"the agent of {node.Key.Name} does not run: {fault}";
-            var obstacle = pod.HasRun ? Obstacle.Certain(text) : Obstacle.Likely(text);
-            return isFailing ? obstacle : null;
+            return isFailing ? Obstacle.OfFailing(pod, $"the agent of {node.Key.Name} does not run: {fault}") : null;
         }
 
         if (pod is not null && rollout.StartFailures.TryGetValue(pod.Key.Name, out var failure))

@@ -108,7 +108,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
 
         if (pods.Find(pod => pod.HasRun && PodStartup.FaultOf(pod) is not null) is { } crashing)
         {
-            return Obstacle.Certain($"the pod {crashing.Key} does not run: {crashing.Trouble}");
+            return Obstacle.OfFailing(crashing, $"the pod {crashing.Key} does not run: {crashing.Trouble}");
         }
 
         var unread = new List<string>();

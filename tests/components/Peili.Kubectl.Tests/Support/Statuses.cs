@@ -57,11 +57,12 @@ internal static class Statuses
     }
 
     /// <summary>Builds a pod that runs, or that waits for the given reason.</summary>
-    public static Pod PodOn(string node, int ageSeconds, string? waiting = null)
+    public static Pod PodOn(string node, int ageSeconds, string? waiting = null, int restarts = 0)
     {
         var start = Now.AddSeconds(-ageSeconds);
         var container = new ContainerStatus
         {
+            RestartCount = restarts,
             State = waiting is null ? new() { Running = new() { StartedAt = start } } : new() { Waiting = new() { Reason = waiting } },
             LastState = waiting == "CrashLoopBackOff" ? new() { Terminated = new() { ExitCode = 1 } } : null,
         };

@@ -39,6 +39,17 @@ public sealed class ObstacleTests
         (Find(RolloutOf(degraded, [NodeOf("a", reason)], PodOn("a", ageSeconds, waiting)))?.Cause).ShouldBe(cause);
 
     [Theory]
+    [InlineData(0, 60)]
+    [InlineData(1, 60)]
+    [InlineData(2, 15)]
+    public void A_pod_that_has_ended_gets_the_time_for_a_restart_unless_it_keeps_ending(int restarts, int patienceSeconds)
+    {
+        var rollout = RolloutOf("RolloutStopped", [NodeOf("a", "NotStarted")], PodOn("a", 5, "CrashLoopBackOff", restarts));
+
+        Find(rollout).ShouldNotBeNull().Patience.ShouldBe(TimeSpan.FromSeconds(patienceSeconds));
+    }
+
+    [Theory]
     [InlineData("FailedMount", "Pulling", 1, false)]
     [InlineData("FailedMount", "Pulling", 0, false)]
     [InlineData("FailedMount", "DNSConfigForming", 1, true)]
