@@ -103,16 +103,17 @@ public sealed class KnownOutageTests(OutageCluster nodes) : OutageTest(nodes)
             .Concat([new(Step.Token, Failure.Status503), new(Step.Token, Failure.UnknownName), new(Step.Redirect, Failure.Status503)]);
 
         // Each fault meets containerd 2 and one of the older releases, one by tag and the other by digest.
+        var newest = OutageCluster.Releases.Count - 1;
         await Comparison.RunAllAsync(
             Nodes,
             [
-                .. faults.SelectMany((fault, index) => new[] { index / 2 % 2, 2 }.Select(release => new Situation
+                .. faults.SelectMany((fault, index) => new[] { index / 2 % newest, newest }.Select(release => new Situation
                 {
                     Release = OutageCluster.Releases[release],
                     Behavior = Behavior.DockerHub with { Redirects = fault.Step == Step.Redirect },
                     Access = Access.PrivateWithoutSecret,
                     Fault = fault,
-                    ByDigest = (index + (release / 2)) % 2 == 0,
+                    ByDigest = (index + (release / newest)) % 2 == 0,
                 })),
             ]);
     }

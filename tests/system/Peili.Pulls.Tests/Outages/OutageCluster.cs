@@ -25,10 +25,12 @@ public sealed class OutageCluster : IAsyncLifetime
     private FakeInternet? _internet;
     private AgentOptions _options = new();
 
-    public static IReadOnlyList<ContainerdRelease> Releases { get; } = Enum.GetValues<ContainerdRelease>();
+    /// <summary>Oldest first. containerd 1.6 has reached its end of life, so outside of <c>make test-all</c> only a holder runs it.</summary>
+    public static IReadOnlyList<ContainerdRelease> Releases { get; } =
+        TestScope.IsAll ? Enum.GetValues<ContainerdRelease>() : [ContainerdRelease.V1_7, ContainerdRelease.V2_1];
 
     /// <summary>The reason why the cluster cannot run here, or null.</summary>
-    public string? WhyNot { get; } = Cluster.WhyNot([.. Releases]);
+    public string? WhyNot { get; } = Cluster.WhyNot(Enum.GetValues<ContainerdRelease>());
 
     public Cluster Cluster => _cluster ?? throw new InvalidOperationException("the cluster was not started");
 

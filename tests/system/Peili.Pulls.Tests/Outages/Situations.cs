@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Peili.LocalCluster.Containerd;
 using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
@@ -15,7 +14,7 @@ internal sealed class Situations
     public static Situation Draw(int seed, int number)
     {
         var origin = $"PEILI_FUZZ_SEED={seed} PEILI_OUTAGE_SITUATION={number}";
-        return new Situations(origin).Draw() with { Origin = origin };
+        return new Situations(origin).Draw() with { Origin = TestScope.IsAll ? $"PEILI_TEST_ALL=1 {origin}" : origin };
     }
 
     private Situation Draw()
@@ -25,7 +24,7 @@ internal sealed class Situations
         var fault = Chance(60) ? DrawFault(behavior) : null;
         return new Situation
         {
-            Release = Any<ContainerdRelease>(),
+            Release = AnyOf(OutageCluster.Releases),
             Behavior = behavior,
             Fault = fault,
             AnswersSlowly = fault is null && Chance(15),
