@@ -11,6 +11,9 @@ public sealed record LookupResult(LookupOutcome Outcome, IReadOnlyList<LookupCan
 
     internal static readonly LookupResult TimedOut = Unsure with { HasTimedOut = true };
 
+    /// <summary>True if the candidates are from a tracker that has all records of the key. Any other source may know only some.</summary>
+    public bool IsFromSureTracker { get; init; }
+
     /// <summary>True if the outcome is unsure because members did not respond in time.</summary>
     public bool HasTimedOut { get; init; }
 

@@ -75,7 +75,10 @@ internal sealed class RoleTracker
     {
         var key = question.Key;
         var reply = new RoleReply { Number = number };
-        if ((!tracker.Slots.Warm.Contains(key.Slot) && !tracker.KnowsNobodySure) || fetches.Begin(key, view[asker].NameHash) is not { } fetch)
+
+        // A cold tracker may not know the holders, and leaves the roles to the next one. If all are cold, the last one assigns them.
+        var isResponsible = tracker.Slots.Warm.Contains(key.Slot) || order.IsLastForRoles(placement.Of(key.Slot));
+        if (!isResponsible || fetches.Begin(key, view[asker].NameHash) is not { } fetch)
         {
             return reply;
         }

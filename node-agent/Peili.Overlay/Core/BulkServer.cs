@@ -5,8 +5,7 @@ using Peili.Overlay.Wire;
 namespace Peili.Overlay.Core;
 
 /// <summary>Answers bulk requests, so many at once.</summary>
-internal sealed class BulkServer(
-    MemberView view, LocalMember local, PushPull pushPull, SlotTransfer transfer, HolderLists holders, DatagramTunnel tunnel)
+internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pushPull, HolderLists holders, DatagramTunnel tunnel)
 {
     private int serving;
 
@@ -29,9 +28,6 @@ internal sealed class BulkServer(
             case BulkRequest.BodyOneofCase.Fetch
                 when serving <= Limits.BulkServed && request.Fetch.Session.Count <= Limits.BulkRows && (request.Fetch.News?.Session.Count ?? 0) <= Limits.BulkRows:
                 reply.Fetch = pushPull.AnswerFetch(request.Fetch);
-                return reply;
-            case BulkRequest.BodyOneofCase.SlotCopy when serving <= Limits.BulkServed:
-                reply.SlotCopy = transfer.AnswerCopy(request.SlotCopy);
                 return reply;
             case BulkRequest.BodyOneofCase.Probe:
                 reply.Probe = AnswerProbe(request.Probe);

@@ -77,20 +77,21 @@ internal sealed class MemberCore
         Candidates = new CandidateList(View, memory);
         Tracker = new Tracker(timers, choice, View, Messenger);
         Publisher = new Publisher(timers, choice, View, Placement, Local, Tracker, confirmations, Messenger, Counters);
-        Transfer = new SlotTransfer(timers, choice, View, Placement, Local, Tracker, Messenger);
-        changes = new PlacementChanges(View, Placement, Tracker, Transfer, Publisher);
+        ColdSlots = new ColdSlots(timers, View, Tracker);
+        changes = new PlacementChanges(View, Placement, Tracker, ColdSlots, Publisher);
         Renewals = new Renewals(timers, View, Placement, Tracker, Publisher, confirmations, Messenger, memory);
         var direct = new DirectQuestions(timers, choice, View, Messenger);
         Lookups = new Lookups(timers, choice, View, Placement, Local, order, Tracker, Avoided, Candidates, direct, Messenger, Counters);
         HolderLists = new HolderLists(timers, View, Placement, order, Tracker, Candidates, Messenger);
         roleTracker = new RoleTracker(timers, View, Placement, order, Tracker, Messenger, Counters);
         Roles = new RoleClient(timers, choice, View, Placement, Local, order, roleTracker, Candidates, Messenger);
-        Joiner = new Joiner(options, timers, choice, View, Local, pushPull, detector, Transfer, changes, dissemination, Messenger, memory);
+        Joiner = new Joiner(options, timers, choice, View, Local, pushPull, detector, ColdSlots, changes, dissemination, Messenger, memory);
         messages = new MessageIntake(
             View, Local, handshake, news, detector, pushPull, Tracker, Publisher, Lookups, Renewals, roleTracker, Roles);
-        bulk = new BulkServer(View, Local, pushPull, Transfer, HolderLists, Messenger.Tunnel);
+        bulk = new BulkServer(View, Local, pushPull, HolderLists, Messenger.Tunnel);
 
         Members.OwnNameMet = Local.MeetOwnName;
+        Members.Restarted = Publisher.AnnounceAgain;
         Local.SessionBegan = Publisher.AnnounceEverything;
         Local.Resumed = Start;
         Local.Begin((ulong)Math.Max(1, time.GetUtcNow().ToUnixTimeMilliseconds()));
@@ -127,7 +128,7 @@ internal sealed class MemberCore
 
     public Tracker Tracker { get; }
 
-    public SlotTransfer Transfer { get; }
+    public ColdSlots ColdSlots { get; }
 
     public Renewals Renewals { get; }
 
@@ -349,9 +350,6 @@ internal sealed class MemberCore
             case TimerKind.Confirm:
                 Renewals.Confirm();
                 break;
-            case TimerKind.Warm:
-                Transfer.CopyColdSlots();
-                break;
             case TimerKind.Join:
                 Joiner.Retry(timer.Due);
                 break;
@@ -388,6 +386,7 @@ internal sealed class MemberCore
             Members.ForgetGone();
         }
 
+        ColdSlots.Review();
         Avoided.Review(second);
         Renewals.Remind();
     }

@@ -16,7 +16,6 @@ internal enum TimerKind : byte
     Spread,
     Slice,
     Confirm,
-    Warm,
     Join,
     Twin,
     Housekeeping,

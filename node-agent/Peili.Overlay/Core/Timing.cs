@@ -77,6 +77,15 @@ internal static class Timing
 
     public static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>A joining member asks the next seed if the last one has not answered within this time.</summary>
+    public static readonly TimeSpan JoinNextSeed = TimeSpan.FromSeconds(1);
+
+    /// <summary>It still takes a slow seed's answer so long. Another call would cost both of them another handshake.</summary>
+    public static readonly TimeSpan JoinAnswer = TimeSpan.FromSeconds(30);
+
+    /// <summary>A member whose seeds are silent so long after its start works alone until one answers.</summary>
+    public static readonly TimeSpan JoinAlone = TimeSpan.FromSeconds(10);
+
     public static readonly TimeSpan JoinFirstRetry = TimeSpan.FromMilliseconds(500);
 
     public static readonly TimeSpan JoinLongestRetry = TimeSpan.FromSeconds(10);
@@ -143,8 +152,6 @@ internal static class Timing
 
     public static readonly TimeSpan ConfirmStep = TimeSpan.FromMilliseconds(250);
 
-    public static readonly TimeSpan WarmRetry = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>A slot that nobody could copy from is warm after this: its owners have announced to it by then.</summary>
-    public static readonly TimeSpan WarmAtLast = TimeSpan.FromSeconds(10);
+    /// <summary>A slot is cold so long for a new tracker: the owners hear of the change, and announce within <see cref="Spread"/>.</summary>
+    public static readonly TimeSpan Cold = TimeSpan.FromSeconds(10);
 }

@@ -135,7 +135,7 @@ internal sealed class Lookups(
         }
 
         operation.IsHolderLeftOut |= found.Count == 0 && tracker.KnowsOwner(operation.Key, view.Self);
-        TakeAnswer(number, operation, place, found, found.Count > 0 || tracker.IsSureOf(operation.Key));
+        TakeAnswer(number, operation, place, found, tracker.IsSureOf(operation.Key, found.Count));
     }
 
     /// <summary>The time of a lookup's current step is over.</summary>
@@ -215,7 +215,7 @@ internal sealed class Lookups(
         operation.Answered |= 1 << place;
         if (found.Count > 0)
         {
-            End(number, operation, new LookupResult(LookupOutcome.Found, found));
+            End(number, operation, new LookupResult(LookupOutcome.Found, found) { IsFromSureTracker = isSure });
             return;
         }
 

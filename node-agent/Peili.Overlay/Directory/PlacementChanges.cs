@@ -3,7 +3,7 @@ using Peili.Overlay.Membership;
 namespace Peili.Overlay.Directory;
 
 /// <summary>Applies changes of the placement: as a tracker, this member gains and loses slots; as an owner, it announces to new trackers.</summary>
-internal sealed class PlacementChanges(MemberView view, PlacementTable placement, Tracker tracker, SlotTransfer transfer, Publisher publisher)
+internal sealed class PlacementChanges(MemberView view, PlacementTable placement, Tracker tracker, ColdSlots cold, Publisher publisher)
 {
     /// <summary>Applies what has changed since the last call, once, however many members changed.</summary>
     public void Apply()
@@ -19,11 +19,11 @@ internal sealed class PlacementChanges(MemberView view, PlacementTable placement
             var isMine = trackers.Contains(view.Self);
             if (isMine && !tracker.Slots.Mine.Contains(slot))
             {
-                transfer.Gain((ushort)slot, trackers);
+                cold.Gain((ushort)slot, trackers);
             }
             else if (!isMine && tracker.Slots.Mine.Contains(slot))
             {
-                transfer.Lose((ushort)slot);
+                cold.Lose((ushort)slot);
             }
 
             if (publisher.Keys.HasSlot((ushort)slot))

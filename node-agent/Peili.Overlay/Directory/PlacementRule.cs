@@ -1,13 +1,10 @@
 namespace Peili.Overlay;
 
-/// <summary>
-/// Which members track a slot, as a versioned rule: all must compute the same, so the lowest version that a placed member knows is
-/// used. There is one so far.
-/// </summary>
+/// <summary>Which members track a slot: rendezvous over ready members, not all in one zone, zone spread bounded by load.</summary>
 internal static class PlacementRule
 {
-    /// <summary>Rendezvous over ready members, r = 3, not all in one zone, zone spread bounded by load.</summary>
-    public const byte Current = 1;
+    /// <summary>Part of each member's record and of the placement's hash. All members must place alike.</summary>
+    public const uint Version = 1;
 
     /// <summary>Trackers of a slot.</summary>
     public const int Replicas = 3;

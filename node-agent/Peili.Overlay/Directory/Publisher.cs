@@ -177,6 +177,15 @@ internal sealed class Publisher(
         }
     }
 
+    /// <summary>Tells a tracker that has restarted what it was told before. Its slots do not change if nobody has missed it.</summary>
+    public void AnnounceAgain(int to)
+    {
+        foreach (var slot in Keys.Slots.Where(slot => Keys.Told(slot).Contains(to)))
+        {
+            Spread(to, slot, Timing.Spread);
+        }
+    }
+
     /// <summary>Whether a tracker has announcements to come, and so must lack records.</summary>
     public bool IsAnnouncingTo(int member) =>
         spreading.ContainsKey(member) || announcements.Values.Any(announcement => announcement.Tracker == member);

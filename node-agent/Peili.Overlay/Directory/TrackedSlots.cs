@@ -17,7 +17,7 @@ internal sealed class TrackedSlots
     /// <summary>Slots of which this member is a tracker.</summary>
     public SlotSet Mine { get; } = new();
 
-    /// <summary>Those of them whose records were copied, or had nobody to be copied from.</summary>
+    /// <summary>Those of them whose owners have had the time to announce.</summary>
     public SlotSet Warm { get; } = new();
 
     public int RecordCount { get; private set; }
@@ -47,14 +47,21 @@ internal sealed class TrackedSlots
         return true;
     }
 
-    /// <summary>Begins to track a slot, with what is left of it from last time if that was lost after <paramref name="lostAfter"/>.</summary>
-    public void Gain(ushort slot, long lostAfter)
+    /// <summary>
+    /// Begins to track a slot, with what is left of it from last time. An owner that heard of the changes in another order announces nothing.
+    /// </summary>
+    public void Gain(ushort slot)
     {
         Mine.Add(slot);
-        if (slots.TryGetValue(slot, out var records))
+        slots.GetValueOrDefault(slot)?.LostAt = 0;
+    }
+
+    /// <summary>An owner announces to a lost slot if it is the first to know that this member gains it again.</summary>
+    public void KeepIfLost(ushort slot, long now)
+    {
+        if (Find(slot) is { LostAt: not 0 } records)
         {
-            RecordCount -= records.LostAt != 0 && records.LostAt < lostAfter ? records.RemoveWhere(static _ => true) : 0;
-            records.LostAt = 0;
+            records.LostAt = now;
         }
     }
 
@@ -111,7 +118,7 @@ internal sealed class TrackedSlots
         return found;
     }
 
-    /// <summary>Makes tombstones of one owner's records in the slots tracked: dropped, they would come back from a co-tracker.</summary>
+    /// <summary>Makes tombstones of one owner's records in the slots tracked: dropped, a late announcement would bring them back.</summary>
     public void Bury(ulong owner, uint second)
     {
         foreach (var (slot, records) in slots)

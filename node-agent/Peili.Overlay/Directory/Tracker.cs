@@ -23,12 +23,6 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
     /// </summary>
     public bool KnowsItselfAlone { get; set; }
 
-    /// <summary>
-    /// This member asked other trackers for their records, and none was sure of any: all started together. So nobody else assigns the roles of a cold start, and
-    /// this member does, with what it was told so far.
-    /// </summary>
-    public bool KnowsNobodySure { get; set; }
-
     /// <summary>Called for each key that a member has announced.</summary>
     public Action<int, DirectoryKey>? Announced { get; set; }
 
@@ -86,6 +80,7 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
             Sequence = sequence,
             WithdrawnAt = withdrawnAt,
         });
+        Slots.KeepIfLost(key.Slot, timers.Now);
         if (withdrawnAt == 0)
         {
             Announced?.Invoke(owner, key);
@@ -116,6 +111,9 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         return true;
     }
 
+    /// <summary>Whether this member is sure of an answer that names so many holders.</summary>
+    public bool IsSureOf(DirectoryKey key, int holders) => holders > 0 ? IsSureOf(key.Slot) : IsSureOf(key);
+
     public bool HandleLookup(int sender, Lookup lookup)
     {
         if (lookup.Key.Length != DirectoryKey.Size || lookup.Avoid.Count > Limits.Avoided)
@@ -129,7 +127,7 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         var reply = new LookupReply
         {
             Number = lookup.Number,
-            Certainty = (holders.Length > 0 ? IsSureOf(key.Slot) : IsSureOf(key)) ? Certainty.Sure : Certainty.Unsure,
+            Certainty = IsSureOf(key, holders.Length) ? Certainty.Sure : Certainty.Unsure,
             HolderLeftOut = holders.Length == 0 && KnowsOwner(key, sender),
         };
         foreach (var holder in holders)

@@ -12,6 +12,10 @@ internal sealed class TrackerOrder(MemberView view)
     /// <summary>For roles and lists: every member asks the same tracker first, the best one that is not in doubt.</summary>
     public Trackers ForRoles(Trackers trackers) => Sort(trackers, tracker => IsDoubtful(tracker) ? 1 : 0);
 
+    /// <summary>Returns true if this member is a tracker, and no later one is likely to answer.</summary>
+    public bool IsLastForRoles(Trackers trackers) => trackers.Contains(view.Self)
+        && Enumerable.Range(0, trackers.Count).Skip(trackers.PlaceOf(view.Self) + 1).All(place => IsDoubtful(trackers[place]));
+
     private bool IsDoubtful(int tracker) =>
         tracker != view.Self && (view[tracker].State == MemberState.Suspect || view[tracker].IsCutOff);
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Peili.Overlay.Core;
 using Peili.Overlay.Directory;
 using Peili.Overlay.Wire;
@@ -13,18 +14,20 @@ internal sealed class Joiner(
     LocalMember local,
     PushPull pushPull,
     FailureDetector detector,
-    SlotTransfer transfer,
+    ColdSlots cold,
     PlacementChanges changes,
     Dissemination dissemination,
     Messenger messenger,
     SharedMemory memory)
 {
-    private const int SeedsAtOnce = 3;
+    private const int SeedsPerAttempt = 3;
 
+    /// <summary>The addresses of this attempt that have not been asked yet.</summary>
+    private readonly List<PeerAddress> untried = [];
+    private readonly HashSet<PeerAddress> underWay = [];
     private TimeSpan retry = Timing.JoinFirstRetry;
-    private int underWay;
 
-    /// <summary>The next attempt, in ticks. Any other timer was set before <see cref="Rejoin"/>.</summary>
+    /// <summary>When the next seed is asked, in ticks. Any other timer is outdated.</summary>
     private long nextAt;
 
     /// <summary>Others may be known from their datagrams before one has answered a pull; until then this member has not joined.</summary>
@@ -36,7 +39,7 @@ internal sealed class Joiner(
     /// <summary>True while the seeds' names are resolved for the first time. Until then this member cannot know that it is alone.</summary>
     public bool AwaitsNames { get; set; }
 
-    public bool IsPulling => underWay > 0;
+    public bool IsPulling => underWay.Count > 0;
 
     public bool HasReachedPeer => detector.HasReceivedAck;
 
@@ -48,10 +51,19 @@ internal sealed class Joiner(
         }
     }
 
-    /// <summary>Joins if a timer is that of the latest attempt.</summary>
+    /// <summary>Asks the next seed, or begins the next attempt, if a timer is the latest one.</summary>
     public void Retry(long due)
     {
-        if (due == nextAt)
+        if (due != nextAt)
+        {
+            return;
+        }
+
+        if (untried.Count > 0)
+        {
+            AskNext();
+        }
+        else
         {
             Join();
         }
@@ -65,7 +77,7 @@ internal sealed class Joiner(
         Join();
     }
 
-    /// <summary>Pulls the view from some of these addresses, chosen at random: joiners must not all use the same one.</summary>
+    /// <summary>Begins an attempt: pulls the view from some of these addresses, one after the other.</summary>
     public void JoinThrough(IReadOnlyList<PeerAddress> seeds)
     {
         if (!local.IsActive)
@@ -73,36 +85,41 @@ internal sealed class Joiner(
             return;
         }
 
-        var candidates = new HashSet<PeerAddress>(seeds);
-        if (IsSeeking)
+        // Members that have found this one may be an island, so the addresses that none of them has are asked too.
+        var live = LiveAddresses().ToArray();
+        var unknown = seeds.Concat(IsSeeking ? options.KnownPeers : []).Except(live);
+        untried.Clear();
+        untried.AddRange(Draw(live, IsSeeking ? 1 : 0));
+        untried.AddRange(Draw(unknown, IsSeeking ? SeedsPerAttempt : 1));
+        AskNext();
+        StayAlone();
+    }
+
+    /// <summary>Chooses at random: joiners must not all use the same address.</summary>
+    private IEnumerable<PeerAddress> Draw(IEnumerable<PeerAddress> addresses, int count) =>
+        addresses.Except([view.SelfRecord.Address, .. underWay]).OrderBy(_ => choice.Below(int.MaxValue)).Take(count);
+
+    /// <summary>Asks one address, for each costs a handshake, and schedules the next one or the next attempt.</summary>
+    private void AskNext()
+    {
+        if (untried is [var seed, ..])
         {
-            candidates.UnionWith(options.KnownPeers);
-            candidates.UnionWith(LiveAddresses());
+            untried.RemoveAt(0);
+            Pull(seed, SeedsPerAttempt);
+        }
+
+        if (untried.Count > 0)
+        {
+            nextAt = timers.Now + Timing.JoinNextSeed.Ticks;
         }
         else
         {
-            candidates.ExceptWith(LiveAddresses());
+            var pause = Math.Min(retry.Ticks, (IsSeeking ? Timing.JoinLongestRetry : Timing.SeedCheck).Ticks);
+            nextAt = timers.Now + (pause / 2) + choice.Below(TimeSpan.FromTicks(pause));
+            retry = TimeSpan.FromTicks(2 * pause);
         }
 
-        candidates.Remove(view.SelfRecord.Address);
-        var chosen = candidates.ToArray();
-        for (var count = 0; count < Math.Min(IsSeeking ? SeedsAtOnce : 1, chosen.Length); count++)
-        {
-            var at = count + choice.Below(chosen.Length - count);
-            (chosen[count], chosen[at]) = (chosen[at], chosen[count]);
-            underWay++;
-            Pull(chosen[count], SeedsAtOnce);
-        }
-
-        if (underWay == 0)
-        {
-            StayAlone();
-        }
-
-        retry = IsSeeking ? retry : Timing.SeedCheck;
-        nextAt = timers.Now + (retry.Ticks / 2) + choice.Below(retry);
         timers.Add(nextAt, TimerKind.Join);
-        retry = retry * 2 < Timing.JoinLongestRetry ? retry * 2 : Timing.JoinLongestRetry;
     }
 
     private IEnumerable<PeerAddress> LiveAddresses()
@@ -116,27 +133,32 @@ internal sealed class Joiner(
         }
     }
 
-    /// <summary>Pulls first and pushes later: what the cluster knows of the last start decides the status of this one.</summary>
-    private void Pull(PeerAddress seed, int attemptsLeft) =>
-        messenger.Call(seed, new BulkRequest { Sync = new SyncRequest() }, Timing.SyncTimeout, reply =>
+    /// <summary>Pulls first and pushes later: the cluster may know an earlier start under a higher epoch.</summary>
+    private void Pull(PeerAddress seed, int redirectsLeft)
+    {
+        underWay.Add(seed);
+        messenger.Call(seed, new BulkRequest { Sync = new SyncRequest() }, Timing.JoinAnswer, reply =>
         {
-            if (reply?.Sync is not { } answer)
+            underWay.Remove(seed);
+            if (reply?.Sync is { Busy: true } busy && redirectsLeft > 0 && ChooseInstead(busy) is { } other)
             {
-                End(null, seed);
+                Pull(other, redirectsLeft - 1);
+                return;
             }
-            else if (!answer.Busy)
+
+            if (reply?.Sync is { Busy: false } answer)
             {
-                End(answer, seed);
+                Enter(answer, seed);
             }
-            else if (attemptsLeft > 0 && ChooseInstead(answer) is { } other)
+
+            if (untried.Count > 0)
             {
-                Pull(other, attemptsLeft - 1);
+                AskNext();
             }
-            else
-            {
-                End(null, seed);
-            }
+
+            StayAlone();
         });
+    }
 
     private PeerAddress? ChooseInstead(SyncReply busy)
     {
@@ -148,31 +170,22 @@ internal sealed class Joiner(
         return record!.Address;
     }
 
-    private void End(SyncReply? answer, PeerAddress seed)
+    private void Enter(SyncReply answer, PeerAddress seed)
     {
-        underWay--;
-        if (answer is null)
-        {
-            if (underWay == 0 && !local.HasJoined)
-            {
-                StayAlone();
-            }
-
-            return;
-        }
-
-        NoteFormerStart(answer);
+        local.IsKnownFromBefore |= answer.RowRecord.Any(IsOfFormerStart);
         pushPull.Merge(answer, -1);
         changes.Apply();
 
         // Also if the others are no trackers yet: what this member concluded while it was alone no longer holds.
         if (!local.HasJoined && (!view.IsAlone || view[view.Self].Status == MemberStatus.Warming))
         {
-            transfer.CoolDown();
+            cold.CoolDown();
         }
 
+        // Owners announce only to trackers, so this member becomes one at once.
+        local.SetStatus(MemberStatus.Ready);
         local.HasJoined = true;
-        retry = Timing.JoinFirstRetry;
+        untried.RemoveAll(LiveAddresses().Contains);
         dissemination.AddRow(memory.News, view.Self, withRecord: true, asSuspicion: false);
         var introduction = new BulkRequest { Fetch = new FetchRequest { News = memory.News.Finish() } };
         messenger.Call(seed, introduction, Timing.SyncTimeout, _ => ProbeFirstPeer(seed));
@@ -196,33 +209,17 @@ internal sealed class Joiner(
         }
     }
 
-    /// <summary>After a restart that the cluster has not noticed this member keeps its slots: no tracker changes for a short restart.</summary>
-    private void NoteFormerStart(SyncReply answer)
-    {
-        for (var row = 0; row < answer.Session.Count && row < answer.RowRecord.Count && row < answer.State.Length; row++)
-        {
-            if (!memory.TryRead(answer.RowRecord[row], out var record) || record!.NameHash != view.SelfRecord.NameHash)
-            {
-                continue;
-            }
-
-            local.IsKnownFromBefore |= record.Session != view.SelfRecord.Session;
-            var (state, status) = ((MemberState)(answer.State[row] & 15), (MemberStatus)(answer.State[row] >> 4));
-            if (!local.HasJoined && record.Session != view.SelfRecord.Session && state is MemberState.Alive or MemberState.Suspect
-                && status is MemberStatus.Ready or MemberStatus.Returning)
-            {
-                view.Set(view.Self, view[view.Self].Incarnation, MemberState.Alive, MemberStatus.Returning, timers.Now);
-            }
-        }
-    }
+    private bool IsOfFormerStart(ByteString encoded) =>
+        memory.TryRead(encoded, out var record) && record!.NameHash == view.SelfRecord.NameHash && record.Session != view.SelfRecord.Session;
 
     /// <summary>Nobody answers: what this node has is all there is, and it is ready.</summary>
     private void StayAlone()
     {
-        if (!local.HasJoined && view.IsAlone && !AwaitsNames)
+        var awaitsAnswer = IsPulling && timers.Now < Timing.JoinAlone.Ticks;
+        if (!local.HasJoined && view.IsAlone && !AwaitsNames && !awaitsAnswer)
         {
             local.SetStatus(MemberStatus.Ready);
-            transfer.WarmUpAll(isAlone: true);
+            cold.WarmUpAll(isAlone: true);
         }
     }
 }

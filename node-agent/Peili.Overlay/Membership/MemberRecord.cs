@@ -19,7 +19,6 @@ internal sealed class MemberRecord
         Version = message.Version;
         Epoch = message.Epoch;
         Protocol = message.Protocol;
-        Placement = message.Placement;
         BootId = bootId;
         Address = address;
         Encoded = UnsafeByteOperations.UnsafeWrap(encoded);
@@ -44,8 +43,6 @@ internal sealed class MemberRecord
 
     public uint Protocol { get; }
 
-    public uint Placement { get; }
-
     public BootId BootId { get; }
 
     public ulong Session => BootId.Session;
@@ -69,7 +66,7 @@ internal sealed class MemberRecord
             Zone = zone,
             Version = version,
             Protocol = ProtocolVersion.Current,
-            Placement = PlacementRule.Current,
+            Placement = PlacementRule.Version,
         };
         bootId.WriteBytes(bytes);
         message.BootId = ByteString.CopyFrom(bytes);

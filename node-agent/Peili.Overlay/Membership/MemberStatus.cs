@@ -3,7 +3,7 @@ namespace Peili.Overlay;
 /// <summary>What a member says of itself.</summary>
 public enum MemberStatus
 {
-    /// <summary>New: it copies what it will track, and is no tracker yet.</summary>
+    /// <summary>New: no seed has answered it, so it is no tracker yet.</summary>
     Warming = 0,
 
     /// <summary>It tracks its slots.</summary>
@@ -12,9 +12,6 @@ public enum MemberStatus
     /// <summary>It is going: offer nothing of it.</summary>
     Leaving = 2,
 
-    /// <summary>
-    /// Back before anybody took it for dead, or started together with all others: a tracker, but it answers "unsure" until it has copied its
-    /// slots or their owners have told it.
-    /// </summary>
+    /// <summary>What agents up to 0.9.0 say for some seconds before <see cref="Ready"/>. It means the same.</summary>
     Returning = 3,
 }

@@ -24,6 +24,9 @@ internal sealed class MemberTable(
     /// <summary>Told of records that bear this member's own name.</summary>
     public Action<MemberRecord>? OwnNameMet { get; set; }
 
+    /// <summary>Told of a known member that has begun a new session. It may have lost the records that it tracked.</summary>
+    public Action<int>? Restarted { get; set; }
+
     /// <summary>Changes a member's state, and everything that hangs on it.</summary>
     public void Change(int member, uint incarnation, MemberState state, MemberStatus status, bool withRecord)
     {
@@ -86,7 +89,7 @@ internal sealed class MemberTable(
         }
 
         var before = entry.State;
-        if (placement.Contains(member) && (entry.Record.ZoneHash, entry.Record.Placement) != (record.ZoneHash, record.Placement))
+        if (placement.Contains(member) && entry.Record.ZoneHash != record.ZoneHash)
         {
             placement.Remove(member);
         }
@@ -95,6 +98,7 @@ internal sealed class MemberTable(
         view.Replace(member, record, incarnation, MemberState.Alive, status, timers.Now);
         FollowPlacement(member);
         dissemination.Publish(member, withRecord: true);
+        Restarted?.Invoke(member);
         StateChanged?.Invoke(record, before, MemberState.Alive);
         return -1;
     }
@@ -127,7 +131,7 @@ internal sealed class MemberTable(
     {
         ref var entry = ref view[member];
 
-        // A warming member already counts itself: so it knows what to copy.
+        // A warming member already counts itself: it is its own tracker until it has joined.
         var isPlaced = entry.IsPlaced || (member == view.Self && entry.IsLive);
         if (isPlaced == placement.Contains(member))
         {
@@ -136,7 +140,7 @@ internal sealed class MemberTable(
 
         if (isPlaced)
         {
-            placement.Add(member, entry.NameHash, entry.Record.ZoneHash, entry.Record.Placement);
+            placement.Add(member, entry.NameHash, entry.Record.ZoneHash);
         }
         else
         {

@@ -9,9 +9,6 @@ internal static class Limits
     /// <summary>A bulk body, either way: a full view of 60,000 members is 7 MB.</summary>
     public const int Bulk = 16 * 1024 * 1024;
 
-    /// <summary>Slot copies stop here and the rest is asked for anew.</summary>
-    public const int SlotCopy = 1024 * 1024;
-
     /// <summary>Rows of news in a datagram; 1,200 bytes hold about 100.</summary>
     public const int NewsRows = 128;
 

@@ -61,7 +61,6 @@ internal static class MessageCatalog
     {
         var core = sender.Node!.Core;
         var record = core.SelfRecord.Encoded;
-        var key = ByteString.CopyFrom([.. Enumerable.Range(0, 32).Select(at => (byte)(at * 7))]);
         var sync = new SyncRequest { Record = record, Incarnation = 1, Status = 1 };
         sync.BucketHash.Add(Enumerable.Range(0, 256).Select(at => (uint)at));
         var news = new NewsWriter();
@@ -71,7 +70,6 @@ internal static class MessageCatalog
         {
             ["bulk-sync-request"] = new BulkRequest { Protocol = 1, Sync = sync },
             ["bulk-fetch-request"] = new BulkRequest { Protocol = 1, Fetch = new() { News = news.Finish(), Session = { core.SelfRecord.Session } } },
-            ["bulk-slot-copy-request"] = new BulkRequest { Protocol = 1, SlotCopy = new() { Slot = { 1, 2, 16_383 } } },
             ["bulk-probe-request"] = new BulkRequest { Protocol = 1, Probe = new() { Target = 5 } },
             ["bulk-sync-reply"] = new BulkReply
             {
@@ -87,14 +85,6 @@ internal static class MessageCatalog
                 },
             },
             ["bulk-fetch-reply"] = new BulkReply { Protocol = 1, Fetch = new() { Record = { record } } },
-            ["bulk-slot-copy-reply"] = new BulkReply
-            {
-                Protocol = 1,
-                SlotCopy = new()
-                {
-                    Content = { new SlotContent { Slot = 1, Warm = true, Key = key, Owner = { 1 }, Epoch = { 2 }, Sequence = { 3 }, TombstoneAge = { 0 } } },
-                },
-            },
             ["bulk-probe-reply"] = new BulkReply { Protocol = 1, Probe = new() { Session = 5 } },
         };
     }

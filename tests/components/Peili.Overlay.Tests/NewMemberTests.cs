@@ -1,3 +1,5 @@
+using Peili.Overlay.Simulation;
+
 namespace Peili.Overlay.Tests;
 
 /// <summary>The first seconds of a member that joins a settled cluster.</summary>
@@ -56,6 +58,64 @@ public sealed class NewMemberTests
         simulation.RunFor(s_atOnce);
         node.Node!.HasReachedPeer.ShouldBe(findsPeer);
         simulation.RunUntil(() => node.Sees(node)!.Status == MemberStatus.Ready, TimeSpan.FromSeconds(5)).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public void It_calls_one_seed_if_that_one_knows_the_others()
+    {
+        using var simulation = FactFromSimulation.Settled(8);
+        var node = simulation.Add();
+        node.Seeds = [.. simulation.Nodes.Take(3).Select(seed => seed.Address)];
+
+        node.Start();
+
+        simulation.RunFor(TimeSpan.FromSeconds(30));
+        node.Called.ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public void It_asks_the_next_seed_after_a_second_and_takes_a_slow_answer()
+    {
+        using var simulation = FactFromSimulation.Settled(8);
+        simulation.Network.HandshakeTime = TimeSpan.FromSeconds(8);
+        var node = simulation.Add();
+        node.Seeds = [.. simulation.Nodes.Take(3).Select(seed => seed.Address)];
+
+        node.Start();
+
+        simulation.RunFor(TimeSpan.FromSeconds(1.5));
+        node.Called.Count.ShouldBe(2);
+        simulation.RunFor(TimeSpan.FromSeconds(7));
+        node.Node!.GetMembers().Count.ShouldBe(9);
+    }
+
+    [Fact]
+    public void It_joins_seeds_that_do_not_know_each_other()
+    {
+        using var simulation = new Simulation.Simulation(1);
+        SimulatedNode[] seeds = [simulation.Add(), simulation.Add(), simulation.Add()];
+        Array.ForEach(seeds, seed => seed.Start());
+        var node = simulation.Add();
+        node.Seeds = [.. seeds.Select(seed => seed.Address)];
+
+        node.Start();
+
+        simulation.RunFor(s_atOnce);
+        node.Node!.GetMembers().Count.ShouldBe(4);
+    }
+
+    [Fact]
+    public void It_works_alone_if_its_seeds_stay_silent()
+    {
+        using var simulation = FactFromSimulation.Settled(8);
+        simulation.Network.IsCut = static (from, _) => from == 8;
+        var node = simulation.Add();
+        node.Seeds = [.. simulation.Nodes.Take(8).Select(seed => seed.Address)];
+
+        node.Start();
+
+        simulation.RunFor(TimeSpan.FromSeconds(25));
+        node.Find(simulation, simulation.NewKey()).Outcome.ShouldBe(LookupOutcome.NotFound);
     }
 
     [Theory]

@@ -61,7 +61,7 @@ public sealed class StartTogetherTests
         origins.ShouldAllBe(count => count == 1);
     }
 
-    /// <summary>None has anything to copy. Asking each other again at once took a core for ten seconds.</summary>
+    /// <summary>None knows more than the others, so further calls would only cost CPU time.</summary>
     [Theory]
     [InlineData(3, 400_000)]
     [InlineData(30, 1_000_000)]

@@ -10,7 +10,7 @@ internal static class SettledCluster
     public static void AddSettled(this MemberCore core, MemberRecord record)
     {
         core.View.Add(record, 1, MemberState.Alive, MemberStatus.Ready, core.Now);
-        core.Placement.Add(core.View.End - 1, record.NameHash, record.ZoneHash, record.Placement);
+        core.Placement.Add(core.View.End - 1, record.NameHash, record.ZoneHash);
     }
 
     /// <summary>Takes over the view of a member that was filled so, which has this one in it.</summary>
@@ -20,6 +20,7 @@ internal static class SettledCluster
         if (other != core)
         {
             core.View.CopyFrom(other.View);
+            core.View.Set(other.View.Self, 1, MemberState.Alive, MemberStatus.Ready, core.Now);
             core.Placement.CopyFrom(other.Placement);
         }
 
@@ -32,7 +33,7 @@ internal static class SettledCluster
         }
 
         core.Exit();
-        core.Transfer.WarmUpAll(isAlone: false);
+        core.ColdSlots.WarmUpAll(isAlone: false);
     }
 
     /// <summary>Fills the directory as an announcement would have.</summary>

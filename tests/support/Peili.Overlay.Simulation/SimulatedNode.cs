@@ -79,11 +79,15 @@ internal sealed class SimulatedNode : IOverlayTransport
 
     public long DatagramBytes { get; private set; }
 
+    /// <summary>The addresses that the current start has called. Each costs a real agent a TLS handshake.</summary>
+    public HashSet<PeerAddress> Called { get; } = [];
+
     public uint TimerGeneration { get; private set; }
 
     public void Create()
     {
         Name = NextName ?? Name;
+        Called.Clear();
         Node = CreateNode();
         Node.Core.Faulted = simulation.Faulted;
         Node.Core.Members.StateChanged = (who, before, after) => simulation.MemberChanged?.Invoke(this, who, before, after);
@@ -224,6 +228,7 @@ internal sealed class SimulatedNode : IOverlayTransport
 
     void IOverlayTransport.Call(in PeerAddress to, ReadOnlyMemory<byte> body, uint call, TimeSpan timeout)
     {
+        Called.Add(to);
         var caller = Node;
         var target = simulation.Find(to);
         var deadline = simulation.Now + timeout.Ticks;

@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.PullApi;
 using Peili.Overlay;
@@ -138,18 +137,5 @@ public sealed class TagPollTests
         var poll = new TagPoll(s_question, _nodes, _clock);
         await poll.RunAsync(holders, previous, CancellationToken.None);
         return (poll, _clock.GetElapsedTime(start).TotalSeconds);
-    }
-
-    /// <summary>No tracker lists the holders, so every member is asked.</summary>
-    private sealed class UnstartedOverlay : IOverlayHost
-    {
-        public OverlayNode? Node => null;
-
-        public IPEndPoint? AdvertisedAddress => null;
-
-        public string Zone => "a";
-
-        public Task<OverlayNode> WaitForStartAsync(CancellationToken cancellationToken) =>
-            new TaskCompletionSource<OverlayNode>().Task.WaitAsync(cancellationToken);
     }
 }

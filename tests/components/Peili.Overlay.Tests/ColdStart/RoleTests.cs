@@ -141,6 +141,7 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
+        Ask(simulation, simulation.Nodes[8], key).Kind.ShouldBe(RoleKind.Origin);
         AskAll(simulation, key, nodes: 8);
         simulation.RunFor(s_roundTrip);
         simulation.RunFor(TimeSpan.FromSeconds(3)); // the lease is over

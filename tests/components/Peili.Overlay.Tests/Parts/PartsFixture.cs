@@ -20,7 +20,7 @@ internal sealed class PartsFixture : IOverlayTransport, IDisposable
             var address = PeerAddress.From(new IPEndPoint(new IPAddress([10, 0, 0, (byte)index]), 29951));
             var record = MemberRecord.Create($"node-{index}", new BootId((ulong)index + 1, 1), 1, address, $"zone-{index % 2}", "1.0");
             View.Add(record, 1, MemberState.Alive, MemberStatus.Ready, Timers.Now);
-            Placement.Add(index, record.NameHash, record.ZoneHash, record.Placement);
+            Placement.Add(index, record.NameHash, record.ZoneHash);
         }
 
         Messenger = new Messenger(this, new PacketSeal(ClusterKeys.Insecure, memory.Ciphers), memory, View, Counters);

@@ -5,7 +5,7 @@ using Peili.NodeAgent.Mirror.Peers.Membership;
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
 /// <summary>Finds the nodes to ask where a few holders are not enough. Some of them may not be holders.</summary>
-internal sealed class AllHolders(PeerOpener peers, IOverlayHost overlay, OtherMembers members)
+internal sealed class AllHolders(IPeerLocator locator, PeerOpener peers, IOverlayHost overlay, OtherMembers members)
 {
     /// <param name="request">The content.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
@@ -14,8 +14,9 @@ internal sealed class AllHolders(PeerOpener peers, IOverlayHost overlay, OtherMe
     public async Task<IReadOnlyCollection<Peer>> FindAsync(
         ContentRequest request, CancellationToken cancellationToken, bool isThorough = false, int sampleSize = int.MaxValue)
     {
-        var first = await peers.LocateAsync(request, cancellationToken, isThorough);
-        if (first.Count < HolderSearch.LookupSize)
+        var lookup = await locator.LocateAsync(request, isThorough, cancellationToken);
+        var first = peers.Rank(lookup.Holders, request);
+        if (lookup is { IsConclusive: true, Holders.Count: < HolderSearch.LookupSize })
         {
             return first;
         }

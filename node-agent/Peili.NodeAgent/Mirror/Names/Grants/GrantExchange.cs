@@ -72,6 +72,15 @@ internal sealed partial class GrantExchange(
         return await ExchangeWithAsync(holders.Skip(1), list, waitsForAll: true, cancellationToken);
     }
 
+    /// <summary>Sends a list to a holder, and returns that holder's; null if it gives none in time.</summary>
+    public async Task<GrantList?> AskAsync(Peer holder, GrantList list, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(s_timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var theirs = Parse(await client.PostAsync(holder.Address, Path, list.ToByteArray(), MaxLength, either.Token));
+        return theirs?.Repository == list.Repository ? theirs : null;
+    }
+
     /// <summary>Answers another agent.</summary>
     public async Task HandleAsync(HttpContext http)
     {
@@ -131,15 +140,6 @@ internal sealed partial class GrantExchange(
                 return;
             }
         }
-    }
-
-    /// <summary>Sends a list to a holder, and returns that holder's; null if it gives none in time.</summary>
-    private async Task<GrantList?> AskAsync(Peer holder, GrantList list, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(s_timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var theirs = Parse(await client.PostAsync(holder.Address, Path, list.ToByteArray(), MaxLength, either.Token));
-        return theirs?.Repository == list.Repository ? theirs : null;
     }
 
     private GrantList? Parse(byte[]? body)

@@ -3,6 +3,7 @@ using Peili.Containerd;
 using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
 
@@ -20,6 +21,7 @@ internal sealed class GrantKeeper(
     ClusterOverlay overlay,
     GrantStore store,
     GrantExchange exchange,
+    PeerOpener peers,
     GrantRecorder recorder,
     PoolGrants pool,
     AnonymousCheckScope scope,
@@ -75,7 +77,7 @@ internal sealed class GrantKeeper(
         while (true)
         {
             await Task.Delay(s_interval, time, cancellationToken);
-            var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+            var round = new Round(new GrantComparison(store, exchange, peers, time), new HashSet<string>(StringComparer.OrdinalIgnoreCase));
             ILookup<string, ContentRequest>? images = null;
             var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
             foreach (var gone in schedule.Keys.Except(held).ToArray())
@@ -88,7 +90,7 @@ internal sealed class GrantKeeper(
             {
                 var retry = schedule.GetValueOrDefault(repository)?.Retry ?? s_firstRetry;
                 images ??= ImagesOf(watcher.Current!).ToLookup(image => image.QualifiedRepository, StringComparer.Ordinal);
-                schedule[repository] = await TryCheckAsync(repository, images[repository], failing, cancellationToken)
+                schedule[repository] = await TryCheckAsync(repository, images[repository], round, cancellationToken)
                     ? new Due(time.GetUtcNow() + s_syncInterval, s_firstRetry)
                     : new Due(time.GetUtcNow() + retry, 2 * retry < s_maxRetry ? 2 * retry : s_maxRetry);
             }
@@ -99,11 +101,11 @@ internal sealed class GrantKeeper(
 
     /// <summary>A defect in one check must not stop the agent, which mirrors without grants too.</summary>
     private async Task<bool> TryCheckAsync(
-        string repository, IEnumerable<ContentRequest> images, HashSet<string> failing, CancellationToken cancellationToken)
+        string repository, IEnumerable<ContentRequest> images, Round round, CancellationToken cancellationToken)
     {
         try
         {
-            var isChecked = await CheckAsync(repository, images, failing, cancellationToken);
+            var isChecked = await CheckAsync(repository, images, round, cancellationToken);
             failures.Clear(JobName, repository);
             return isChecked;
         }
@@ -114,9 +116,9 @@ internal sealed class GrantKeeper(
         }
     }
 
-    /// <summary>Returns false if the registry is needed, but has an outage. That is added to <paramref name="failing"/>.</summary>
+    /// <summary>Returns false if the registry is needed, but has an outage. <paramref name="round"/> remembers that.</summary>
     private async Task<bool> CheckAsync(
-        string repository, IEnumerable<ContentRequest> images, HashSet<string> failing, CancellationToken cancellationToken)
+        string repository, IEnumerable<ContentRequest> images, Round round, CancellationToken cancellationToken)
     {
         // The registry may have deleted some of the images, so each check takes another one.
         if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image)
@@ -126,7 +128,7 @@ internal sealed class GrantKeeper(
 
         var request = new ProbeRequest(registry, image.Path);
         bool IsDue(GrantList list) => list.NeedsCheck(time.GetUtcNow()) || recorder.IsNodeAccountDue(list, request);
-        var known = await exchange.ReadAsync(store.Get(repository), list => !IsDue(list), cancellationToken);
+        var known = await round.Comparison.CompareAsync(repository, list => !IsDue(list), cancellationToken);
         if (!IsDue(known) || pool.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
         {
             return true;
@@ -134,7 +136,7 @@ internal sealed class GrantKeeper(
 
         // A dead mirror must not hold up the repositories whose checks go past it.
         var target = scope.FindLastHost(request) ?? registry;
-        if (failing.Contains(target))
+        if (round.Failing.Contains(target))
         {
             return false;
         }
@@ -153,7 +155,7 @@ internal sealed class GrantKeeper(
         // A status may concern one repository alone, such as a proxy project.
         if (answer is { IsOutage: true, Status: null })
         {
-            failing.Add(target);
+            round.Failing.Add(target);
         }
 
         return answer is not { IsOutage: true };
@@ -170,6 +172,11 @@ internal sealed class GrantKeeper(
             }
         }
     }
+
+    /// <summary>What the checks that are due at the same time share.</summary>
+    /// <param name="Comparison">Their connections to other holders.</param>
+    /// <param name="Failing">The hosts that have had an outage.</param>
+    private sealed record Round(GrantComparison Comparison, HashSet<string> Failing);
 
     /// <summary>The next check of a repository.</summary>
     /// <param name="At">Its time.</param>

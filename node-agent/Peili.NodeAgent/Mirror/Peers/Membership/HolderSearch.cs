@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Mirror.Peers.Membership;
 internal sealed class HolderSearch(
     Func<DirectoryKey, CancellationToken, Task<HolderListing?>> list, IReadOnlyList<LookupCandidate> members)
 {
-    /// <summary>The most holders that one lookup returns. Fewer are all there are.</summary>
+    /// <summary>The most holders that one lookup returns. Fewer are all there are, if the tracker is sure.</summary>
     public const int LookupSize = 3;
 
     /// <summary>The most nodes that get a request at the same time, and the most members that are asked without being listed.</summary>

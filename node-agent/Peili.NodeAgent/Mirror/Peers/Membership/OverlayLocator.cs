@@ -45,7 +45,7 @@ internal sealed class OverlayLocator(
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);
-            var isConclusive = result.Outcome != LookupOutcome.Unsure || result.IsExhaustive;
+            var isConclusive = result.Outcome == LookupOutcome.NotFound || result.IsFromSureTracker || result.IsExhaustive;
             return new HolderLookup([.. result.Candidates.Select(Peer.Of)], isConclusive) { HasFailedHolder = result.IsHolderLeftOut };
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
