@@ -18,6 +18,9 @@ internal sealed class Fetch(OverlayCounters counters)
     private Participant? lastJoined;
     private int finished;
 
+    /// <summary>The last two origins that have failed in this rollout since any got beyond <c>Mark</c>; 0 for none.</summary>
+    private (ulong Earlier, ulong Last, long Mark) failures;
+
     public int Count => participants.Count;
 
     public IReadOnlyList<Participant> Origins => origins;
@@ -30,6 +33,7 @@ internal sealed class Fetch(OverlayCounters counters)
     {
         if (!participants.TryGetValue(member, out var participant))
         {
+            failures = participants.Count == 0 ? default : failures;
             var continuesChain = lastOrdinal <= ColdStartLimits.Chain && lastJoined?.Zone == zone && lastJoined.Member != member;
             var predecessor = continuesChain ? lastJoined : null;
             participant = new Participant(member, ++lastOrdinal) { JoinedAt = now, Zone = zone, Predecessor = predecessor };
@@ -54,6 +58,10 @@ internal sealed class Fetch(OverlayCounters counters)
         }
     }
 
+    /// <summary>Records that an origin got no byte beyond a mark. Further attempts of the same member count once.</summary>
+    public void CountFailure(ulong member, long mark) =>
+        failures = (member == failures.Last ? failures.Earlier : failures.Last, member, Math.Max(failures.Mark, mark));
+
     /// <summary>The member has the blob.</summary>
     public void Finish(ulong member)
     {
@@ -61,6 +69,7 @@ internal sealed class Fetch(OverlayCounters counters)
         {
             participant.HasFinished = true;
             finished++;
+            failures = default;
             Leave(member);
         }
     }
@@ -100,6 +109,11 @@ internal sealed class Fetch(OverlayCounters counters)
         if (question.Reason == QuestionReason.Escape)
         {
             return Escape(me, now);
+        }
+
+        if (failures.Earlier != 0 && !HasHolder(me, holders))
+        {
+            return FetchRole.Denied;
         }
 
         if (question.IsSmall)
@@ -225,6 +239,7 @@ internal sealed class Fetch(OverlayCounters counters)
     {
         var participant = Join(member, now, zone);
         participant.Mark = Math.Max(participant.Mark, mark);
+        failures = mark > failures.Mark ? default : failures;
         SetOrigin(participant, true);
         participant.HeardAt = now;
     }

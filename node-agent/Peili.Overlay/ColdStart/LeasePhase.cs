@@ -11,4 +11,7 @@ public enum LeasePhase
 
     /// <summary>It fetches no more, and has not the blob either.</summary>
     Released = 2,
+
+    /// <summary>Released, because upstream sent no further byte.</summary>
+    Failed = 3,
 }

@@ -78,7 +78,8 @@ internal sealed class RoleClient
     public void ReportLease(DirectoryKey key, LeasePhase phase, long mark)
     {
         var trackers = local.IsActive ? placement.Of(key.Slot) : Trackers.None;
-        var report = new LeaseReport { Key = KeyBytes.Of(key), Stage = (LeaseStage)phase, Mark = (ulong)mark };
+        var stage = phase == LeasePhase.Failed ? LeaseStage.Released : (LeaseStage)phase;
+        var report = new LeaseReport { Key = KeyBytes.Of(key), Stage = stage, Mark = (ulong)mark, Failed = phase == LeasePhase.Failed };
         for (var place = 0; place < trackers.Count; place++)
         {
             if (trackers[place] == view.Self)

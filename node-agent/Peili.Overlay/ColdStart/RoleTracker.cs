@@ -162,7 +162,7 @@ internal sealed class RoleTracker
         var origin = report.Origin == 0 ? sender : view.FindSession(report.Origin);
         if (origin >= 0 && tracker.Slots.Mine.Contains(key.Slot))
         {
-            TakeReport(origin, key, (LeasePhase)report.Stage, (long)report.Mark);
+            TakeReport(origin, key, report.Failed ? LeasePhase.Failed : (LeasePhase)report.Stage, (long)report.Mark);
         }
 
         return true;
@@ -170,7 +170,12 @@ internal sealed class RoleTracker
 
     public void TakeReport(int origin, DirectoryKey key, LeasePhase phase, long mark)
     {
-        if (phase == LeasePhase.Released)
+        if (phase == LeasePhase.Failed)
+        {
+            fetches.Find(key)?.CountFailure(view[origin].NameHash, mark);
+        }
+
+        if (phase is LeasePhase.Released or LeasePhase.Failed)
         {
             Release(origin, key);
         }

@@ -40,7 +40,7 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
     {
         if (!_ingests.TryGetValue(blob.Digest, out var ingest))
         {
-            var mayBeDamaged = cluster.Nodes.Any(other => other.Store.HasDamage);
+            var mayBeDamaged = cluster.MayCorruptDownloads || cluster.Nodes.Any(other => other.Store.HasDamage);
             ingest = new ScriptedIngest(blob, mayBeDamaged, (growing, state) => _onChange?.Invoke(growing, state));
             _ingests.Add(blob.Digest, ingest);
         }

@@ -31,6 +31,9 @@ internal sealed class VirtualCluster
     /// <summary>The release of containerd.</summary>
     public ReleaseNumber Release { get; init; } = new(2, 1, 0);
 
+    /// <summary>Set it to use <see cref="ScriptedRegistry.CorruptResponses"/>. Ingests then write their bytes to files.</summary>
+    public bool MayCorruptDownloads { get; init; }
+
     public RelayOptions Relay { get; init; } = new();
 
     /// <summary>The overlay's source of chance.</summary>

@@ -25,6 +25,7 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
         Address = new IPEndPoint(new IPAddress([192, 0, 2, (byte)(number + 1)]), 29951);
         Store = new ScriptedStore(cluster, this);
         Containerd = new ScriptedContainerd(cluster, this);
+        FromRegistry = new Link(cluster.Registry.RatePerNode);
         Loopback = new Route(cluster.Clock, [new Link(rate: 1e9, TimeSpan.FromMilliseconds(0.1))], () => false);
     }
 
@@ -46,7 +47,7 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
     public Link Receiving { get; } = new(LinkRate);
 
     /// <summary>The part of its way from the registry that neither its peers nor their downloads share.</summary>
-    public Link FromRegistry { get; } = new(LinkRate);
+    public Link FromRegistry { get; }
 
     public Route Loopback { get; }
 

@@ -4,6 +4,7 @@ using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
+using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
@@ -57,7 +58,7 @@ internal sealed partial class BlobRelay(
 
         if (isLeft && !await HasUpstreamJustFailedAsync(context))
         {
-            return TransferOutcome.NotFound;
+            return SendUpstream(context);
         }
 
         pull.BeginRequest(isDownload: !request.IsHead);
@@ -221,13 +222,31 @@ internal sealed partial class BlobRelay(
 
         if (!hasStarted)
         {
-            return TransferOutcome.NotFound;
+            return SendUpstream(context);
         }
 
         services.Statistics.Missed.Add(request.Content, offset, request.Range?.Last + 1);
         LogClosedShort(request.Content.Digest, offset, context.RecordedReason);
         return TransferOutcome.ClosedShort;
     }
+
+    /// <summary>Answers 404. containerd asks here again whenever upstream's response breaks off, which shows a failing download.</summary>
+    private TransferOutcome SendUpstream(RelayContext context)
+    {
+        var offset = context.Request.Range?.First ?? 0;
+        if (context is { Session: { } session, Request.Range: null or { Last: null } } && session.RecordAttempt(offset)
+            && services.Options.Relay.IsOn)
+        {
+            services.Overlay.Node?.ReportLease(session.Key, LeasePhase.Failed, offset);
+            LogFailing(session.Digest, offset);
+        }
+
+        return TransferOutcome.NotFound;
+    }
+
+    [LoggerMessage(EventId = 412, Level = LogLevel.Information, Message =
+        "The download of {Digest} from upstream keeps breaking off at byte {Offset}. Other nodes no longer wait for it")]
+    private partial void LogFailing(Digest digest, long offset);
 
     [LoggerMessage(EventId = 410, Level = LogLevel.Warning, Message =
         "No peer can continue {Digest} at byte {Offset} ({Reason}). Closing the connection, so that containerd continues upstream")]

@@ -79,6 +79,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             return (default, true);
         }
 
+        if (assignment.Kind == RoleKind.Denied)
+        {
+            session.ExpectFailure(range?.First ?? 0);
+        }
+
         var isChild = assignment.Kind == RoleKind.Child || assignment.IsPending;
         context.Account.AddTrackerRequest(start, isChild);
         if (!isChild)

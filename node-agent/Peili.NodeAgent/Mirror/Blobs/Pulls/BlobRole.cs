@@ -20,6 +20,12 @@ internal sealed record BlobRole
     /// <summary>True if containerd downloads from upstream in pieces, each of which queues for a download slot.</summary>
     public bool IsInPieces { get; init; }
 
+    /// <summary>The offset at which the agent last sent containerd upstream; null if it never did.</summary>
+    public long? AttemptOffset { get; init; }
+
+    /// <summary>An offset at which downloads from upstream have failed, here or on other nodes; null if there is none.</summary>
+    public long? FailingOffset { get; init; }
+
     /// <summary>The download from upstream. Only an origin has one.</summary>
     public OriginDownload? Download { get; init; }
 

@@ -68,7 +68,10 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public bool IsOrigin => _role.State == BlobState.Origin;
 
     /// <summary>True while other nodes may wait here for more bytes. In an outage that includes its wait for a silent holder.</summary>
-    public bool IsLive => time.GetTimestamp() < Volatile.Read(ref _liveUntil);
+    public bool IsLive => !IsFailing && time.GetTimestamp() < Volatile.Read(ref _liveUntil);
+
+    /// <summary>True until it gets beyond the offset at which downloads have failed. Meanwhile it holds no lease.</summary>
+    public bool IsFailing => ingest.Length <= _role.FailingOffset;
 
     /// <summary>True once its ingest has ended. Nothing renews or releases its role after that.</summary>
     public bool HasEnded
@@ -113,6 +116,17 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
 
     /// <summary>Records that a response has ended without a byte.</summary>
     public void CountYield() => Change(role => role with { Yields = role.Yields + 1 });
+
+    /// <summary>Records that containerd asks upstream for the rest. Returns true if its last attempt there got no byte.</summary>
+    public bool RecordAttempt(long offset)
+    {
+        var isRepeated = _role.AttemptOffset == offset;
+        Change(role => role with { AttemptOffset = offset, FailingOffset = isRepeated ? offset : role.FailingOffset });
+        return isRepeated;
+    }
+
+    /// <summary>Records that other nodes' downloads have failed, so that no node waits for this one's next byte.</summary>
+    public void ExpectFailure(long offset) => Change(role => role with { FailingOffset = offset });
 
     /// <summary>Records the place that a tracker has assigned.</summary>
     public void SetOrdinal(uint ordinal) => Change(role => role with { Ordinal = ordinal });

@@ -145,7 +145,7 @@ internal sealed partial class IngestFollower(
         }
         else
         {
-            Report(session, LeasePhase.Released);
+            Report(session, !isCommitted && HasFailed(session) ? LeasePhase.Failed : LeasePhase.Released);
         }
 
         if (isCommitted && download is { StartsAtOnce: true } && session is { IsSmall: true, Pull.Registry: { } registry })
@@ -153,6 +153,14 @@ internal sealed partial class IngestFollower(
             pulls.Rates.AddLatency(registry, time.GetElapsedTime(download.StartedAt));
         }
     }
+
+    /// <summary>
+    /// Returns true if a download that has ended was refused, and not cancelled. containerd reports neither. But a cancelled pull was
+    /// receiving bytes, if only of other layers.
+    /// </summary>
+    private bool HasFailed(BlobSession session) =>
+        session is { Role.Download: { } download, Pull: { } pull }
+        && pulls.StateOf(pull).SinceProgress >= time.GetElapsedTime(download.StartedAt);
 
     /// <summary>Returns true if a layer of a manifest is being received. containerd fetches it once, for all pulls.</summary>
     private bool HasActiveLayer(Digest manifest)
@@ -191,7 +199,7 @@ internal sealed partial class IngestFollower(
         {
             // A request may have found it another source meanwhile.
             var role = origin.Role;
-            if (role.Download is not { Progress: var progress })
+            if (role.Download is not { Progress: var progress } || origin.IsFailing)
             {
                 continue;
             }
