@@ -94,7 +94,7 @@ public sealed class FailingOriginTests
         await Task.WhenAll(pulls);
 
         // Each cancellation loses the bytes that containerd had not written yet.
-        cluster.Nodes.Sum(node => node.Containerd.UpstreamBytes).ShouldBeLessThan(image.Size + Layer.Length);
+        cluster.Nodes.Sum(node => node.Containerd.UpstreamBytes).ShouldBeLessThan(image.Size * 3 / 2);
     });
 
     private static VirtualCluster CreateCluster(string release, int nodes, bool hasAgents = true)

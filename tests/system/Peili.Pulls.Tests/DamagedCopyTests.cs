@@ -36,7 +36,7 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         (await ServesAsync(good, image)).ShouldBeTrue();
         var sent = await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled);
         await PullAsync(puller, image.ByDigest);
-        if (puller.Agent.Log.Contains("sent corrupt data", StringComparison.Ordinal))
+        if (puller.Agent.Log.Contains("arrived corrupt", StringComparison.Ordinal))
         {
             // Both had sent a part, as they do unless the machine is too busy to gain by it. What was good is not fetched again.
             (await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled) - sent).ShouldBeLessThan(image.Image.Layers[0].Size);

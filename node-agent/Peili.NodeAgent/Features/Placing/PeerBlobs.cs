@@ -129,7 +129,7 @@ internal sealed partial class PeerBlobs(
                 var attempt = await attemptAsync();
                 if (!attempt.IsCorrupt)
                 {
-                    return attempt.Senders.Count > 0 ? attempt.Senders.First() : null;
+                    return attempt.Senders.FirstOrDefault().Peer;
                 }
 
                 await wrong.ReportOneOfAsync(attempt.Senders, content.Digest!.Value).WaitAsync(cancellationToken);
@@ -149,5 +149,5 @@ internal sealed partial class PeerBlobs(
 
     /// <param name="Senders">The nodes that have sent the bytes; empty if no node has them.</param>
     /// <param name="IsCorrupt">True if the bytes do not have the digest.</param>
-    private sealed record Attempt(IReadOnlyCollection<Peer> Senders, bool IsCorrupt);
+    private sealed record Attempt(IReadOnlyCollection<Contributor> Senders, bool IsCorrupt);
 }

@@ -19,7 +19,7 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>A child that keeps up is at most one step of its parent's containerd behind.</summary>
     private const long MinBacklog = 2 * TransferLimits.IngestStep;
 
-    private readonly HashSet<Peer> _contributors = [];
+    private readonly HashSet<Contributor> _contributors = [];
     private readonly List<SentPart> _parts = [];
     private readonly SourceFinder _finder;
     private readonly FetchContext _context;
@@ -88,7 +88,7 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>The name of the node that sent the last bytes.</summary>
     public string? Peer { get; private set; }
 
-    public IReadOnlyCollection<Peer> Contributors => _contributors;
+    public IReadOnlyCollection<Contributor> Contributors => _contributors;
 
     /// <summary>The senders of all bytes so far, in order. It grows with each read.</summary>
     public IReadOnlyList<SentPart> Parts => _parts;
@@ -195,7 +195,7 @@ internal sealed class BlobFetch : IDisposable
 
     private void Advance(BodyStream body, int read)
     {
-        var isNewSender = _contributors.Add(body.Peer);
+        var isNewSender = _contributors.Add(Contributor.Of(body));
         if (_parts is [.., var last] && last.End == Offset && last.Sender == body.Peer)
         {
             _parts[^1] = last with { End = Offset + read };

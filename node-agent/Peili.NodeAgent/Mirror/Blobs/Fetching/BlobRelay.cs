@@ -124,7 +124,8 @@ internal sealed partial class BlobRelay(
     private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(RelayContext context)
     {
         var request = context.Request;
-        void Reuse(IEnumerable<Peer> senders) => refusals.Add(context.Session?.Ingest, request.Content, senders, []);
+        void Reuse(IEnumerable<Peer> senders) =>
+            refusals.Add(context.Session?.Ingest, request.Content, senders.Select(sender => new Contributor(sender)), []);
         if (context.Session is { } session && request.Range is null
             && await salvage.SendAsync(context, Reuse, SendPartAsync) is { } salvaged)
         {
@@ -217,6 +218,7 @@ internal sealed partial class BlobRelay(
         {
             var startsAtOnce = !services.Sessions.RequeuesDownloads || services.Sessions.Count == 1;
             session.BecomeOrigin(hasStarted, context.IsPiece ? null : offset, startsAtOnce);
+            refusals.Add(session.IsChained ? session.Ingest : null, request.Content, [Contributor.Upstream], []);
             retries.AddMiss(request.Content, session.Digest, context.Pull.IsRetry || context.Reason != UpstreamReason.NotInCluster);
         }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
@@ -42,8 +43,7 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
 
         if (Digest.Of(SHA256.HashData(bytes.Span)) != digest)
         {
-            wrong.Report(fetch.Contributors.Count > 0 ? fetch.Contributors : [body.Peer], digest);
-            return TransferOutcome.WrongDigest;
+            return ReportWrong(fetch.Contributors.Count > 0 ? fetch.Contributors : [Contributor.Of(body)], digest);
         }
 
         if (ContentTypes.Of(request.Content.Path.Kind, bytes.Span) is not { } contentType)
@@ -65,6 +65,19 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
         var sink = new ClientSink(request, watch);
         transfer.Add((int)slice.Length, fetch.Source);
         return await sink.SendAsync(bytes[(int)slice.Offset..(int)slice.End]) ? TransferOutcome.Complete : TransferOutcome.ClientGone;
+    }
+
+    /// <summary>A relay can continue for a holder that has failed. No node is avoided then, so another attempt might never end.</summary>
+    private TransferOutcome ReportWrong(IReadOnlyCollection<Contributor> sources, Digest digest)
+    {
+        if (sources.All(source => source.IsHolder))
+        {
+            wrong.Report(sources.Select(source => source.Peer).OfType<Peer>(), digest);
+            return TransferOutcome.WrongDigest;
+        }
+
+        wrong.ReportOneOfAsync(sources, digest).Detach("report of a wrong blob");
+        return TransferOutcome.NotFound;
     }
 
     [LoggerMessage(EventId = 411, Level = LogLevel.Warning, Message =

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
-using Peili.NodeAgent.Mirror.Peers.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
@@ -19,8 +18,8 @@ internal sealed class PeerStream : Stream
     private readonly FetchContext _context;
     private readonly StallWatch _watch;
     private readonly CancellationTokenRegistration _aborting;
-    private readonly HashSet<Peer> _earlierSenders = [];
-    private readonly Peer _firstSource;
+    private readonly HashSet<Contributor> _earlierSenders = [];
+    private readonly Contributor _firstSource;
     private readonly long _startedAt;
     private BlobFetch _fetch;
     private long _progressAt;
@@ -34,12 +33,12 @@ internal sealed class PeerStream : Stream
         _fetch = BeginFetch(finder, body, end);
         _startedAt = _context.Now;
         _progressAt = _startedAt;
-        _firstSource = body.Peer;
+        _firstSource = Contributor.Of(body);
         _context.Pull.BeginRequest(isDownload: true);
     }
 
     /// <summary>The nodes that have sent bytes, or else the one that has responded.</summary>
-    public IReadOnlyCollection<Peer> Senders => [.. _earlierSenders.Union(_fetch.Contributors).DefaultIfEmpty(_firstSource)];
+    public IReadOnlyCollection<Contributor> Senders => [.. _earlierSenders.Union(_fetch.Contributors).DefaultIfEmpty(_firstSource)];
 
     /// <summary>Told the number of bytes of each read.</summary>
     public Action<int>? OnBytes { get; set; }

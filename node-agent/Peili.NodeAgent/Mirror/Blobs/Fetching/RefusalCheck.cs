@@ -5,7 +5,6 @@ using Peili.Containerd.Ingests;
 using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Peers.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
@@ -22,7 +21,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
     /// <summary>A complete ingest that is still open after this time is hashed, in case containerd has refused it.</summary>
     private static readonly TimeSpan s_commitTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<GrowingBlob, (string Repository, ConcurrentDictionary<Peer, byte> All)> _senders = new();
+    private readonly ConcurrentDictionary<GrowingBlob, (string Repository, ConcurrentDictionary<Contributor, byte> All)> _senders = new();
 
     /// <summary>Ingests that containerd has neither committed nor refused yet.</summary>
     public int Count => _senders.Count;
@@ -30,16 +29,16 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
     /// <summary>Records the senders of a blob or of a part of it. Call it before containerd has the last byte.</summary>
     /// <param name="ingest">containerd's ingest of the blob; null if there is none.</param>
     /// <param name="content">As what containerd asked for it.</param>
-    /// <param name="senders">The nodes.</param>
+    /// <param name="senders">The nodes, or upstream.</param>
     /// <param name="parts">Who sent what. The first list of an ingest counts, and is read after its last byte.</param>
-    public void Add(GrowingBlob? ingest, ContentRequest content, IEnumerable<Peer> senders, IReadOnlyList<SentPart> parts)
+    public void Add(GrowingBlob? ingest, ContentRequest content, IEnumerable<Contributor> senders, IReadOnlyList<SentPart> parts)
     {
         if (ingest is null || (_senders.Count >= MostChecks && !_senders.ContainsKey(ingest)))
         {
             return;
         }
 
-        var known = new ConcurrentDictionary<Peer, byte>();
+        var known = new ConcurrentDictionary<Contributor, byte>();
         var all = _senders.GetOrAdd(ingest, (content.Path.Repository, known)).All;
         foreach (var sender in senders)
         {
@@ -68,7 +67,8 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
 
     private static bool IsLeftWhole(GrowingBlob ingest) => ingest.Length >= ingest.Total && IsOver(ingest) && ingest.State != GrowingBlobState.Committed;
 
-    private async Task CheckAsync(GrowingBlob ingest, GrowingBlobReader? reader, ConcurrentDictionary<Peer, byte> senders, IReadOnlyList<SentPart> parts)
+    private async Task CheckAsync(
+        GrowingBlob ingest, GrowingBlobReader? reader, ConcurrentDictionary<Contributor, byte> senders, IReadOnlyList<SentPart> parts)
     {
         using var opened = reader;
         var kept = Task.CompletedTask;

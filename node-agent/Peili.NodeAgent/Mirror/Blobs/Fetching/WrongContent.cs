@@ -4,6 +4,7 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Peers.Client;
+using Peili.Overlay;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
@@ -22,20 +23,55 @@ internal sealed partial class WrongContent(
         }
     }
 
-    /// <summary>The same if one of the senders is to blame: no good node is avoided. The blob is in doubt until one of them finds its copy damaged.</summary>
-    /// <returns>Those whose copies are intact, if another one's is not.</returns>
-    public async Task<IReadOnlyCollection<Peer>> ReportOneOfAsync(IReadOnlyCollection<Peer> senders, Digest digest)
+    /// <summary>
+    /// The same if one of several sources is at fault. A node is blamed only for its stored copy: if it was the only source, or if it finds
+    /// that copy damaged. A relay cannot verify what it passes on, so the node at the root of its chain is asked too.
+    /// </summary>
+    /// <returns>The nodes whose copies are intact, if another one's is not.</returns>
+    public async Task<IReadOnlyCollection<Peer>> ReportOneOfAsync(IReadOnlyCollection<Contributor> sources, Digest digest)
     {
-        if (senders.Count == 1)
+        List<Peer> senders = [.. sources.Select(source => source.Peer).OfType<Peer>().Distinct()];
+        List<Peer> holders = [.. sources.Where(source => source.IsHolder).Select(source => source.Peer).OfType<Peer>()];
+        if (sources.Count == 1 && holders.Count == 1)
         {
-            Report(senders, digest);
+            Report(holders, digest);
             return [];
         }
 
         peers.Statistics.CountWrongDigest();
-        peers.Health.ReportDoubt(digest, senders);
-        var areDamaged = await Task.WhenAll(senders.Select(sender => HaveVerifiedAsync(sender, digest)));
-        return areDamaged.Contains(true) ? [.. senders.Where((_, index) => areDamaged[index] == false)] : [];
+        if (holders.Count > 0)
+        {
+            peers.Health.ReportDoubt(digest, senders);
+        }
+
+        List<string> roots = [.. sources.Select(source => source.Root).OfType<string>().Distinct()];
+        var rootPeers = roots.Select(root => peers.Overlay.Node?.FindMember(root)).OfType<LookupCandidate>().Select(Peer.Of);
+        List<Peer> suspects = [.. senders.Union(rootPeers)];
+        var areDamaged = await Task.WhenAll(suspects.Select(suspect => HaveVerifiedAsync(suspect, digest)));
+        List<Peer> intact = [.. suspects.Where((_, index) => areDamaged[index] == false)];
+        if (areDamaged.Contains(true))
+        {
+            return intact;
+        }
+
+        // A root without a stored copy was downloading the blob.
+        List<string> origins = [.. roots.Except(intact.Select(peer => peer.Name))];
+        if (sources.Contains(Contributor.Upstream))
+        {
+            origins.Add(peers.Options.NodeName);
+        }
+
+        if (origins.Count > 0 && holders.TrueForAll(intact.Contains))
+        {
+            LogWrongDownload(digest, string.Join(" or ", origins));
+            peers.Health.ReportWrongDownload(digest, relays: [.. senders.Except(holders)]);
+        }
+        else if (holders.Count == 0)
+        {
+            peers.Health.ReportDoubt(digest, senders);
+        }
+
+        return [];
     }
 
     /// <summary>
@@ -73,6 +109,11 @@ internal sealed partial class WrongContent(
 
         return isDamaged;
     }
+
+    [LoggerMessage(EventId = 423, Level = LogLevel.Error, Message =
+        "The download from the registry on {Origins} probably had wrong bytes for {Digest}. No node has found a damaged copy. "
+        + "If this repeats, check the registry, and any proxy or cache before it")]
+    private partial void LogWrongDownload(Digest digest, string origins);
 
     [LoggerMessage(EventId = 420, Level = LogLevel.Warning, Message = "Aborted containerd's partial download of {Digest} (found: {Found}). The next pull starts from the beginning")]
     private partial void LogAborted(Digest digest, bool found);

@@ -14,6 +14,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     private readonly ConcurrentDictionary<(string Peer, Digest Digest), BlobFault> _faults = new();
     private readonly ConcurrentDictionary<string, TimeSpan> _slow = new();
     private readonly ConcurrentDictionary<Digest, TimeSpan> _doubtful = new();
+    private readonly ConcurrentDictionary<Digest, TimeSpan> _wrongRelays = new();
     private readonly SteadyTime _time = new(time);
 
     /// <summary>Returns true if a peer recently sent corrupt data for a blob.</summary>
@@ -48,6 +49,31 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
 
         _doubtful[digest] = _time.Now + TransferTiming.Backoff;
         LogDoubt(digest, string.Join(" and ", senders));
+    }
+
+    /// <summary>
+    /// Records that a download from upstream was wrong, which clears the holders. The next pull shares a download again. After a second
+    /// wrong one from relays the blob is in doubt, so that a faulty origin cannot fail every attempt of all nodes.
+    /// </summary>
+    public void ReportWrongDownload(Digest digest, IReadOnlyCollection<Peer> relays)
+    {
+        EndDoubt(digest);
+        if (relays.Count == 0)
+        {
+            return;
+        }
+
+        if (_wrongRelays.TryGetValue(digest, out var until) && _time.Now < until)
+        {
+            ReportDoubt(digest, relays);
+        }
+
+        if (_wrongRelays.Count >= MaxEntries)
+        {
+            _wrongRelays.Clear();
+        }
+
+        _wrongRelays[digest] = _time.Now + TransferTiming.Backoff;
     }
 
     /// <summary>The node that was to blame is known: the others are asked again.</summary>
@@ -125,7 +151,9 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
         _faults[(peer.Name, digest)] = fault;
     }
 
-    [LoggerMessage(EventId = 314, Level = LogLevel.Warning, Message = "One of {Senders} sent corrupt data for {Digest}. They verify their copies. Until one finds damage, the blob is pulled from upstream, or from one of them at a time while upstream does not respond")]
+    [LoggerMessage(EventId = 314, Level = LogLevel.Warning, Message =
+        "{Digest} arrived corrupt, with bytes from {Senders}. For 10 min, or until a node finds its copy damaged, the blob is pulled "
+        + "from upstream, or from one node at a time while upstream does not respond")]
     private partial void LogDoubt(Digest digest, string senders);
 
     [LoggerMessage(EventId = 310, Level = LogLevel.Warning, Message = "Avoiding peer {Peer} until a probe succeeds: {Reason}")]
@@ -135,7 +163,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     private partial void LogSlow(Peer peer);
 
     [LoggerMessage(EventId = 311, Level = LogLevel.Error, Message =
-        "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. If it had the whole blob, check its disk")]
+        "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. It holds the blob, so check its disk")]
     private partial void LogWrongBlob(Peer peer, Digest digest);
 
     private sealed record BlobFault(TimeSpan At, int Failures, bool IsCorrupt);
