@@ -72,8 +72,24 @@ public sealed class FailingOriginTests
 
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.PullAsync(s_image)));
 
-        await failing;
+        (await failing).ShouldBeNull("it continues from its successor");
+        cluster.Remarks.ShouldContain(remark => remark.Contains($"keeps breaking off at byte {Cut}"));
         cluster.Registry.Uplink.Bytes.ShouldBeLessThan(s_image.Size * 11 / 10);
+    });
+
+    /// <summary>containerd gives up after a few responses without a byte, and the registry has sent those.</summary>
+    [Fact]
+    public Task Failing_origin_does_not_yield_while_it_waits_for_its_successor() => CreateCluster("2.1", nodes: 2).RunAsync(async cluster =>
+    {
+        cluster.Registry.CutsAt = node => node == cluster.Nodes[0] ? Cut : int.MaxValue;
+        cluster.Nodes[1].FromRegistry.Rate = 1e6;
+        var failing = cluster.Nodes[0].PullAsync(s_image);
+        await cluster.WaitAsync(seconds: 0.5);
+        var session = cluster.Nodes[0].Agent!.Get<BlobSessions>().Find(Layer.Digest).ShouldNotBeNull();
+
+        await Task.WhenAll(failing, cluster.Nodes[1].PullAsync(s_image));
+
+        session.Role.Yields.ShouldBe(0);
     });
 
     /// <summary>containerd 2.1 opens the ingests of all layers at once. Those that wait for a download slot end without a byte.</summary>

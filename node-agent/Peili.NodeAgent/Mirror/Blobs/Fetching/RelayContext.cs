@@ -51,7 +51,8 @@ internal sealed class RelayContext : FetchContext
     /// </summary>
     public override bool MustYield()
     {
-        if (Session is null || Request.Response.HasStarted || !RegistryAccess.IsContainerd(Request.Http.Request))
+        // A failing download has used up the empty responses that containerd tolerates.
+        if (Session is null or { IsFailing: true } || Request.Response.HasStarted || !RegistryAccess.IsContainerd(Request.Http.Request))
         {
             return false;
         }

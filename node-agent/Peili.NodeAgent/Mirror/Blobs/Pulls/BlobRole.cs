@@ -20,8 +20,8 @@ internal sealed record BlobRole
     /// <summary>True if containerd downloads from upstream in pieces, each of which queues for a download slot.</summary>
     public bool IsInPieces { get; init; }
 
-    /// <summary>The offset at which the agent last sent containerd upstream; null if it never did.</summary>
-    public long? AttemptOffset { get; init; }
+    /// <summary>The offset that containerd's current attempt upstream has to get beyond; null before the first attempt.</summary>
+    public long? AttemptGoal { get; init; }
 
     /// <summary>An offset at which downloads from upstream have failed, here or on other nodes; null if there is none.</summary>
     public long? FailingOffset { get; init; }

@@ -117,12 +117,15 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>Records that a response has ended without a byte.</summary>
     public void CountYield() => Change(role => role with { Yields = role.Yields + 1 });
 
-    /// <summary>Records that containerd asks upstream for the rest. Returns true if its last attempt there got no byte.</summary>
+    /// <summary>Records that containerd asks upstream for the rest. Returns true if its last attempt there got no new byte.</summary>
+    /// <remarks>A successor first repeats the bytes that the previous origin's containerd had not written yet. They are not new.</remarks>
     public bool RecordAttempt(long offset)
     {
-        var isRepeated = _role.AttemptOffset == offset;
-        Change(role => role with { AttemptOffset = offset, FailingOffset = isRepeated ? offset : role.FailingOffset });
-        return isRepeated;
+        var hasFailed = offset <= _role.AttemptGoal;
+        var isTakeover = _role.AttemptGoal is null && offset > 0;
+        var goal = isTakeover ? offset + TransferLimits.IngestStep - 1 : offset;
+        Change(role => role with { AttemptGoal = goal, FailingOffset = hasFailed ? offset : role.FailingOffset });
+        return hasFailed;
     }
 
     /// <summary>Records that other nodes' downloads have failed, so that no node waits for this one's next byte.</summary>
