@@ -12,6 +12,6 @@ public enum RoleKind
     /// <summary>This node streams from one of the candidates, while they fetch or from what they hold.</summary>
     Child = 2,
 
-    /// <summary>An escape is refused, as another one was just granted. To any other question: origins keep failing, so go upstream.</summary>
+    /// <summary>An escape is refused. To any other question: origins keep failing, so this node goes upstream on its own.</summary>
     Denied = 3,
 }

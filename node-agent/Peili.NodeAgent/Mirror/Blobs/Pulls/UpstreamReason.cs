@@ -32,7 +32,7 @@ internal enum UpstreamReason
     WaitLimit,
 
     /// <summary>Another node had sent corrupt data for the blob.</summary>
-    /// <remarks><see href="alerts.md#peiliwrongbytes">Find the sender</see>, and check its disk and memory.</remarks>
+    /// <remarks><see href="alerts.md#peiliwrongbytes">Find the cause</see> in the agent's log.</remarks>
     CorruptCopy,
 
     /// <summary>No holder was found, but too few agents answered in time to be sure. This is normal while agents start.</summary>
