@@ -113,6 +113,9 @@ public enum Finding
     /// <summary>Work of the agent fails, such as a background job or the reading of a blob. The finding clears itself.</summary>
     JobFailing,
 
+    /// <summary>In the last 15 minutes the agent got too little CPU, and left pulls to their registries. The verdict stays.</summary>
+    AgentStarved,
+
     /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>
     RegistryProbed,
 

@@ -283,6 +283,11 @@ public sealed class HostsDirectory
         }
     }
 
+    /// <summary>Returns the path of the hosts.toml in the folder that containerd reads for a registry; null if it reads none.</summary>
+    /// <param name="registry">The registry, as image names have it.</param>
+    public string? FindFileOf(string registry) =>
+        HostsInForce.Names(registry).Where(folder => Directory.Exists(_tree.PathOf(folder))).Select(_tree.FileOf).FirstOrDefault();
+
     /// <summary>Replaces the agent's port in our part of every file with one that nobody can listen on.</summary>
     /// <param name="agent">The agent's registry listener.</param>
     /// <param name="except">The files to leave as they are.</param>

@@ -61,6 +61,7 @@ internal static class AgentHost
     {
         services.AddSingleton(options);
         services.AddSingleton(TimeProvider.System);
+        services.AddSingleton<OwnDelay>();
         services.AddSingleton<AgentMeters>();
         services.AddSingleton<RequestDispatcher>();
         services.Configure<HostOptions>(host => host.ShutdownTimeout = ShutdownTimeout);

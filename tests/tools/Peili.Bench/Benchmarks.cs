@@ -43,7 +43,7 @@ internal static class Benchmarks
             arguments => BenchCommand.RunAsync(BenchPart.Tls, arguments)),
         new("herd", "Eight nodes pull one new image, with and without agents (--containerd 2.1 --pieces)",
             HerdCommand.RunAsync),
-        new("many", "140 real nodes, with and without agents: idle cost, two rollouts and an outage (--nodes 40)",
+        new("many", "140 real nodes, with and without agents: idle cost, rollouts, an outage and a restart (--nodes 40)",
             ManyCommand.RunAsync),
         new("worst", "A pull under each of a table of faults, with and without an agent (--containerd 2.1 --pieces)",
             WorstCommand.RunAsync),

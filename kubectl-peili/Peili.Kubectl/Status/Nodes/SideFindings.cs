@@ -23,9 +23,9 @@ internal static class SideFindings
             Reason = found.Reason,
         };
 
-    /// <summary>Settings of the platform that lead pulls past the agent, or only to it.</summary>
-    public static IEnumerable<Problem> OfPlatformHosts(IEnumerable<NodeMirrorStatus> nodes) =>
-        from found in Group(nodes, nameof(Finding.AgentBypassed), nameof(Finding.FallbackMissing))
+    /// <summary>What leads pulls past the agent, or only to it.</summary>
+    public static IEnumerable<Problem> OfPullRoutes(IEnumerable<NodeMirrorStatus> nodes) =>
+        from found in Group(nodes, nameof(Finding.AgentBypassed), nameof(Finding.AgentStarved), nameof(Finding.FallbackMissing))
         select new Problem(false, $"On {found.Names}, {found.Message}.", found.Remedy) { Reason = found.Reason };
 
     private static IEnumerable<SharedFinding> Group(IEnumerable<NodeMirrorStatus> nodes, params string[] reasons) =>

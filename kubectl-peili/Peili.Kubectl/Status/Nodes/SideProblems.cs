@@ -17,7 +17,7 @@ internal static class SideProblems
         .. OfFullDisks(nodes),
         .. SideFindings.OfFailingJobs(nodes),
         .. SideFindings.OfLeftoverHosts(nodes),
-        .. SideFindings.OfPlatformHosts(nodes),
+        .. SideFindings.OfPullRoutes(nodes),
         .. UnsupportedAgents.Find(nodes),
     ];
 

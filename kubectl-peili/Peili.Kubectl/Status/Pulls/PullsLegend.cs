@@ -15,6 +15,7 @@ internal static class PullsLegend
         ["WaitLimit"] = "the pull had waited too long for another node's download",
         ["CorruptCopy"] = "another node had sent corrupt data",
         ["SearchIncomplete"] = "too few agents answered the search in time, which is normal while agents start",
+        ["AgentStarved"] = "the node's agent got too little CPU: raise the CPU limit in spec.agent.resources, or else the CPU request",
     };
 
     private static readonly (string Heading, string Meaning)[] s_columns =

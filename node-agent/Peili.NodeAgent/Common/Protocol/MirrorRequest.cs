@@ -17,6 +17,9 @@ internal sealed record MirrorRequest(HttpContext Http, Listener Listener, Conten
     /// </summary>
     public Func<TimeSpan?, Task<bool>>? ApproveAsync { get; init; }
 
+    /// <summary>Returns true once the agent is too short of CPU for this request, and its client can go elsewhere.</summary>
+    public Func<bool> ShouldLeave { get; init; } = static () => false;
+
     public RequestKind Kind => Content switch
     {
         { Digest: null } => RequestKind.Tag,

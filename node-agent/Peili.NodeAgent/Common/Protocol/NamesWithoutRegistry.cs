@@ -5,6 +5,9 @@ internal sealed class NamesWithoutRegistry
 {
     private volatile Table _table = new([]);
 
+    /// <summary>The registries that the names begin with.</summary>
+    public IReadOnlySet<string> Registries => _table.Registries;
+
     /// <summary>Returns true for the domains that Peili reserves for such names, and for its own records in containerd.</summary>
     public static bool IsOwnDomain(string? registry) => registry is "local.peili.invalid" or "peili.invalid";
 

@@ -29,19 +29,20 @@ internal sealed class NameResolution(
 
     /// <summary>Decides whether the nodes serve a request.</summary>
     /// <param name="request">A request of a client that has a next host, after <see cref="Read"/>.</param>
-    public async Task<NameDecision> DecideAsync(MirrorRequest request)
+    /// <param name="cancellationToken">Fires when the client leaves, or the agent gives the request up.</param>
+    public async Task<NameDecision> DecideAsync(MirrorRequest request, CancellationToken cancellationToken)
     {
         var content = request.Content;
         var isManifest = content.Path.Kind == ContentKind.Manifest;
         if (content.Digest is null || (isManifest && request.IsHead))
         {
-            return await ResolveAsync(request);
+            return await ResolveAsync(request, cancellationToken);
         }
 
         recent.OnDownload(content);
         var isChecked = policy.IsShared && isManifest && content.Registry is not null
             && RegistryAccess.IsContainerd(request.Http.Request) && !loaded.HasNoRegistry(content);
-        return isChecked ? await CheckDownloadAsync(request) : new NameDecision(request);
+        return isChecked ? await CheckDownloadAsync(request, cancellationToken) : new NameDecision(request);
     }
 
     /// <summary>Records that no node has some content, so that containerd goes on to the registry.</summary>
@@ -62,7 +63,7 @@ internal sealed class NameResolution(
     private static bool IsForIndex(HttpRequest request) =>
         request.Headers.Accept.ToString().Split(',')[0].Trim() is MediaTypes.OciIndex or MediaTypes.DockerManifestList;
 
-    private async Task<NameDecision> ResolveAsync(MirrorRequest request)
+    private async Task<NameDecision> ResolveAsync(MirrorRequest request, CancellationToken cancellationToken)
     {
         var http = request.Http;
         var hasRegistry = request.Content.Registry is not null && !loaded.HasNoRegistry(request.Content);
@@ -79,7 +80,7 @@ internal sealed class NameResolution(
             NeedsReason = hasRegistry && containerd.NotFoundHidesErrors(http.Request),
             ReceivedAt = hasRegistry && containerd.HasDeadline(http.Request) ? request.Asked : null,
         };
-        await resolver.ResolveAsync(resolution, http.RequestAborted);
+        await resolver.ResolveAsync(resolution, cancellationToken);
         return new NameDecision(request with { Content = resolution.Content }, Respond(request, resolution));
     }
 
@@ -136,13 +137,13 @@ internal sealed class NameResolution(
         return new Answer(RequestOutcome.LeftToUpstream);
     }
 
-    private async Task<NameDecision> CheckDownloadAsync(MirrorRequest request)
+    private async Task<NameDecision> CheckDownloadAsync(MirrorRequest request, CancellationToken cancellationToken)
     {
         var content = request.Content;
         var http = request.Http;
         manifests.OnDownload(content);
         var isReported = manifests.IsReported(content);
-        var needsCheck = !isReported && !IsForIndex(http.Request) && await manifests.IsNeededAsync(content, http.RequestAborted);
+        var needsCheck = !isReported && !IsForIndex(http.Request) && await manifests.IsNeededAsync(content, cancellationToken);
         var mayReport = !isReported && reports.MayBeDue(content);
         if (needsCheck || mayReport || manifests.FollowsRefusal(content))
         {
@@ -152,7 +153,7 @@ internal sealed class NameResolution(
             }
 
             manifests.OnAccepted(content, credentials);
-            if (needsCheck && await manifests.FindRefusalAsync(content, credentials, http.RequestAborted) is { } refusal)
+            if (needsCheck && await manifests.FindRefusalAsync(content, credentials, cancellationToken) is { } refusal)
             {
                 ContainerdAnswers.Fail(http, StatusCodes.Status403Forbidden, $"{content.Registry} refuses it: {refusal.Message}");
                 return new NameDecision(request, new Answer(RequestOutcome.LeftToUpstream));

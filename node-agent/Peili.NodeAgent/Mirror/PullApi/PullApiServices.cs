@@ -18,6 +18,8 @@ internal static class PullApiServices
         services.AddSingleton<LastPulls>();
         services.AddSingleton<PullReports>();
         services.AddSingleton<NameResolution>();
+        services.AddSingleton<Starvation>();
+        services.AddSingleton<LeftRequests>();
         services.AddSingleton<NamedPulls>();
         services.AddSingleton<AdoptedTags>();
         services.AddSingleton<LocalTags>();

@@ -20,6 +20,7 @@ internal sealed class RegistryEndpoint(
     KnownRegistries known,
     ProbeLog probes,
     NameResolution names,
+    LeftRequests left,
     NamedPulls named,
     ContainerdAnswers containerd,
     TagSelection tags,
@@ -76,6 +77,7 @@ internal sealed class RegistryEndpoint(
 
     /// <remarks>
     /// <code>
+    /// 0. Send containerd on if the agent is short of CPU. Steps 1 and 4 keep watching for that.
     /// 1. Resolve the name, or check the download of a manifest. A challenge ends the request here, because containerd repeats it.
     /// 2. Follow the pull. That comes before the answer of step 1, because a pull from the registry is a pull too.
     /// 3. In an outage, choose among the digests that a tag has on the nodes.
@@ -89,13 +91,18 @@ internal sealed class RegistryEndpoint(
             return Answer.Missing(request.Content.Path, "this name belongs to peili-agent check --probe");
         }
 
-        request = NameResolution.Read(request);
+        request = left.Mark(NameResolution.Read(request));
         if (named.RefusePod(request) is { } misnamed)
         {
             return misnamed;
         }
 
-        var decision = request.IsNamed ? await named.ResolveAsync(request) : await names.DecideAsync(request);
+        if (await left.TryLeaveAsync(request) is { } sentOn)
+        {
+            return sentOn;
+        }
+
+        var decision = request.IsNamed ? await named.ResolveAsync(request) : await left.DecideAsync(request);
         request = decision.Request;
         if (decision.Answer is { } ending && (ending.IsChallenge || request.IsNamed))
         {

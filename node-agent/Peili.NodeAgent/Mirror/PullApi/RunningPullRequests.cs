@@ -1,9 +1,10 @@
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
 
 /// <summary>Tells whether containerd is in a pull. It does not say so itself, but its requests follow each other. Thread-safe.</summary>
-internal sealed class RunningPullRequests(RegistryEndpoint endpoint, TimeProvider time)
+internal sealed class RunningPullRequests(RegistryEndpoint endpoint, OwnDelay delay, TimeProvider time)
 {
     /// <summary>On a busy node, new pulls may never cease.</summary>
     private static readonly TimeSpan s_maxResolveWait = TimeSpan.FromSeconds(10);
@@ -23,6 +24,7 @@ internal sealed class RunningPullRequests(RegistryEndpoint endpoint, TimeProvide
     private async Task CountAsync(HttpContext http)
     {
         var resolves = HttpMethods.IsHead(http.Request.Method) ? _resolves : null;
+        using var watch = delay.BeginWatch();
         _all.Begin();
         resolves?.Begin();
         try

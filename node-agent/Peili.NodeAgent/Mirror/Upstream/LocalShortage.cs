@@ -1,15 +1,24 @@
 using Microsoft.Win32.SafeHandles;
 using Peili.Hosting;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Mirror.Upstream;
 
-/// <summary>Tells the agent's own lack of descriptors or memory from an outage, which would open private images.</summary>
+/// <summary>Tells the agent's own lack of descriptors, memory or CPU from an outage, which would open private images.</summary>
 internal static class LocalShortage
 {
     /// <summary>A probe needs sockets to containerd, name server, registry and token server, and reads files meanwhile.</summary>
     private const int DescriptorsPerProbe = 16;
 
-    /// <summary>Returns true if a request has failed for that reason.</summary>
+    /// <summary>Half of the ten seconds after which clients and servers give up a TLS handshake, which then fails in other ways.</summary>
+    private static readonly TimeSpan s_minBreakingDelay = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns true if a probe has failed without a status while the agent hardly ran.</summary>
+    public static bool OfCpuMayHaveCaused(HostAnswer answer, OwnDelay.Watch watch) =>
+        answer is { IsOutage: true, Status: null } && watch.IsMostlyLost
+        && (answer.Outcome == HostOutcome.Timeout || watch.Lost > s_minBreakingDelay);
+
+    /// <summary>Returns true if a request has failed for lack of descriptors or memory.</summary>
     public static bool HasCaused(Exception exception) => Errno.IsShortage(exception.GetBaseException());
 
     /// <summary>

@@ -5,12 +5,22 @@ using Peili.Flavors;
 using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.NodeAgent.Mirror.Node.Hosts;
+using Peili.NodeAgent.Mirror.PullApi;
 
 namespace Peili.NodeAgent.Status.Operations;
 
 /// <summary>Joins the node's check and the table of failures, for every report. A failure changes neither verdict nor probes.</summary>
-internal sealed class NodeHealth(NodeChecker checker, FailureTable failures, HostsKeeper? hosts = null) : IMetricsSource
+internal sealed class NodeHealth(NodeChecker checker, FailureTable failures, Starvation starvation, HostsKeeper? hosts = null)
+    : IMetricsSource
 {
+    private static readonly NodeFinding s_starved = new(
+        Finding.AgentStarved,
+        FindingSeverity.Warning,
+        "the agent has recently had too little CPU, and left pulls to their registries",
+        null,
+        "Raise the CPU limit in spec.agent.resources; a LimitRange can set one too. If there is no limit, raise the CPU request, "
+        + "which is the agent's share of a full node.");
+
     /// <summary>Returns the last check, with a finding for each job that fails; null before the first check has ended.</summary>
     public CheckReport? ReadCheck() => checker.Report is { } report ? report with { Findings = [.. WithFailures(report.Findings)] } : null;
 
@@ -43,6 +53,6 @@ internal sealed class NodeHealth(NodeChecker checker, FailureTable failures, Hos
     private IEnumerable<NodeFinding> WithFailures(IEnumerable<NodeFinding> findings)
     {
         var failing = failures.Read().GroupBy(failure => failure.Job, StringComparer.Ordinal).Select(ToFinding);
-        return NodePlan.Order(findings.Concat(failing), finding => finding.ToStep());
+        return NodePlan.Order(findings.Concat(failing).Concat(starvation.IsRecent ? [s_starved] : []), finding => finding.ToStep());
     }
 }

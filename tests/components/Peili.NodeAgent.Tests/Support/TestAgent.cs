@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Peili.AgentApi.Arguments;
 using Peili.AgentApi.Reports.Status;
 using Peili.Containerd;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Hosting;
@@ -63,6 +64,9 @@ internal sealed class TestAgent : IAsyncDisposable
     public string StatePath => _agent.StatePath;
 
     public IServiceProvider Services => _agent.Services;
+
+    /// <summary>The clock by which the agent judges its CPU time. Other tests that run beside it cannot starve it.</summary>
+    public StallingClock Cpu => _agent.Services.GetRequiredService<StallingClock>();
 
     public TransferStatistics Statistics => _agent.Services.GetRequiredService<TransferStatistics>();
 
@@ -168,6 +172,8 @@ internal sealed class TestAgent : IAsyncDisposable
             return AgentHost.Build(change?.Invoke(options) ?? options, services =>
             {
                 services.AddSingleton<INodeLoad, IdleNode>();
+                services.AddSingleton<StallingClock>();
+                services.AddSingleton(provider => new OwnDelay(provider.GetRequiredService<StallingClock>()));
                 services.AddSingleton<StoppableProbe>();
                 services.AddSingleton<IContainerdProbe>(provider => provider.GetRequiredService<StoppableProbe>());
                 replace?.Invoke(services);

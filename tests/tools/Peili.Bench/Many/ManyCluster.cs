@@ -79,6 +79,18 @@ internal sealed class ManyCluster(
             options with { ExtraArguments = ["--zone", s_zones[entry.Index % s_zones.Length]] }, cancellationToken);
     }
 
+    /// <summary>Restarts the agents that run, a tenth of them at a time, as a DaemonSet does.</summary>
+    public Task RestartAgentsAsync()
+    {
+        var agents = Nodes.Select(node => node.Agent).Where(agent => agent.IsRunning).ToList();
+        var atOnce = new ParallelOptions { MaxDegreeOfParallelism = (Nodes.Count + 9) / 10, CancellationToken = cancellationToken };
+        return Parallel.ForEachAsync(agents, atOnce, async (agent, token) =>
+        {
+            await agent.StopAsync(token);
+            await agent.StartAsync(agent.Options, token);
+        });
+    }
+
     /// <summary>Pushes an image of 2.6 MB to a new repository. It shares no layer with another one.</summary>
     public async Task<PushedImage> PublishAsync()
     {

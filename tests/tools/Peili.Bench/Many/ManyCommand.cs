@@ -73,6 +73,9 @@ internal static class ManyCommand
         new($"{key}.at_once.cpu", "the agents' CPU time / containerd's", result.AtOnce.CpuRatio, "x"),
         new($"{key}.failed", "failed pulls in both rollouts", result.InTurn.Failed + result.AtOnce.Failed, "", Target.AtMost(0)),
         new($"{key}.outage.failed", "failed pulls in the outage", result.Outage.Failed, "", Target.AtMost(0)),
+        new($"{key}.restart.ratio", "median pull / without agents", result.Restart.MedianSeconds / control.Restart.MedianSeconds, "x"),
+        new($"{key}.restart.downloads", "downloads", result.Restart.Downloads, ""),
+        new($"{key}.restart.failed", "failed pulls while the agents restart", result.Restart.Failed, "", Target.AtMost(0)),
     ];
 
     private static PageTable CreateTable(int nodes, Result control, Result result)
@@ -84,6 +87,8 @@ internal static class ManyCommand
         Add("a new image, five nodes a second", run => PageTable.Rollout(run.InTurn.MedianSeconds, run.InTurn.Downloads));
         Add("a new image, all nodes at once", run => PageTable.Rollout(run.AtOnce.MedianSeconds, run.AtOnce.Downloads));
         Add("an outage, and one node has the image", run => $"{run.Outage.Failed} of {run.Outage.Results.Count} pulls fail");
+        Add("a new image, while all agents restart", run =>
+            $"{PageTable.Rollout(run.Restart.MedianSeconds, run.Restart.Downloads)}, {run.Restart.Failed} pulls fail");
         return table;
 
         void Add(string what, Func<Result, string> describe) => table.Add(what, describe(control), describe(result));

@@ -7,7 +7,7 @@ using Peili.Reporting;
 
 namespace Peili.Bench.Many;
 
-/// <summary>Measures idle nodes, two rollouts and an outage. It runs once before the agents start, and once with them.</summary>
+/// <summary>Measures idle nodes, rollouts, an outage and a restart. It runs once before the agents start, and once with them.</summary>
 internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, CancellationToken cancellationToken)
 {
     /// <summary>At this pace two CPUs keep up with the pulls, as the nodes of a real cluster do.</summary>
@@ -21,7 +21,8 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
         var idle = await MeasureIdleAsync(idleTime);
         var inTurn = await PullAsync("a new image, five nodes a second", cluster.Nodes, await cluster.PublishAsync(), s_pullInterval);
         var atOnce = await PullAsync("a new image, all nodes at once", cluster.Nodes, await cluster.PublishAsync(), TimeSpan.Zero);
-        return new Result(idle, inTurn, atOnce, await MeasureOutageAsync());
+        var outage = await MeasureOutageAsync();
+        return new Result(idle, inTurn, atOnce, outage, await MeasureRestartAsync());
     }
 
     private async Task<IdleCost> MeasureIdleAsync(TimeSpan duration)
@@ -53,7 +54,12 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
         return pulls;
     }
 
-    private async Task<Pulls> PullAsync(string what, IReadOnlyList<ClusterNode> nodes, PushedImage image, TimeSpan interval)
+    private async Task<Pulls> MeasureRestartAsync() => await PullAsync(
+        "a new image, two nodes a second, while all agents restart", [.. cluster.Nodes.Shuffle()], await cluster.PublishAsync(),
+        TimeSpan.FromSeconds(0.5), meanwhile: cluster.RestartAgentsAsync);
+
+    private async Task<Pulls> PullAsync(
+        string what, IReadOnlyList<ClusterNode> nodes, PushedImage image, TimeSpan interval, Func<Task>? meanwhile = null)
     {
         screen.Step(what);
         var progress = new Progress(screen);
@@ -61,7 +67,9 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
         var sentBytes = cluster.Registry.SentBytes;
         var agentSeconds = ReadAgentSeconds();
         var containerdSeconds = ReadContainerdSeconds();
-        var results = await Task.WhenAll(nodes.Select(PullInTurnAsync));
+        var pulling = Task.WhenAll(nodes.Select(PullInTurnAsync));
+        await Task.WhenAll(pulling, meanwhile?.Invoke() ?? Task.CompletedTask);
+        var results = await pulling;
         var pulls = new Pulls(
             results,
             Downloads: (double)(cluster.Registry.SentBytes - sentBytes) / image.Image.Blobs.Sum(blob => blob.Size),
@@ -93,7 +101,7 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
 
     private long ReadLinkBytes() => cluster.Nodes.Select(node => node.Machine.ReadLinkCounters()).Sum(link => link.Sent + link.Received);
 
-    public sealed record Result(IdleCost Idle, Pulls InTurn, Pulls AtOnce, Pulls Outage);
+    public sealed record Result(IdleCost Idle, Pulls InTurn, Pulls AtOnce, Pulls Outage, Pulls Restart);
 
     /// <summary>The mean of all nodes, for containerd and agent together.</summary>
     /// <param name="CpuPercent">Of one core.</param>
@@ -103,7 +111,7 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
 
     /// <param name="Results">One for each node. No pull is retried.</param>
     /// <param name="Downloads">The registry's bytes, divided by the image's size.</param>
-    /// <param name="CpuRatio">The agents' CPU time, divided by containerd's.</param>
+    /// <param name="CpuRatio">The agents' CPU time, divided by containerd's. It has no meaning if agents have restarted.</param>
     public sealed record Pulls(IReadOnlyList<PullResult> Results, double Downloads, double CpuRatio)
     {
         public int Failed => Results.Count(result => !result.Succeeded);

@@ -2,7 +2,7 @@
 
 export const states = {
   alive: { title: 'alive', sign: '', meaning: 'The agent responds.' },
-  warming: { title: 'joining', sign: '…', meaning: 'The agent responds, and is still copying its part of the directory.' },
+  warming: { title: 'joining', sign: '…', meaning: 'The agent responds, and is still joining the others.' },
   suspect: { title: 'suspect', sign: '?', meaning: 'The agent missed a probe. It is declared dead within seconds unless it responds.', trouble: true },
   dead: { title: 'dead', sign: '×', meaning: 'The agent does not respond. Check the node, its agent, and that the peer port is open for UDP and TCP.', trouble: true },
   left: { title: 'left', sign: '–', meaning: 'The agent shut down cleanly.' },

@@ -112,10 +112,24 @@ internal sealed class BlobFetch : IDisposable
     {
         while (_body is { } body)
         {
+            if (_context.IsStarved(Offset))
+            {
+                _context.Reason = UpstreamReason.AgentStarved;
+                _body = null;
+                body.Dispose();
+                break;
+            }
+
             var start = _context.Now;
             _isAvailable = _parent?.Has(Offset) != false;
             var read = await body.ReadAsync(buffer, _watch, _isAvailable ? _silenceTimeout : _context.MaxSilence, _keepWaiting);
             Account(body, read, start);
+            if (read == 0 && _context.IsStarved(Offset))
+            {
+                // The source is not to blame.
+                continue;
+            }
+
             if (read == 0 && _hasStoppedWaiting)
             {
                 await ReplaceParentAsync(body, UpstreamReason.OriginTooSlow);
@@ -148,6 +162,11 @@ internal sealed class BlobFetch : IDisposable
     private async ValueTask<bool> KeepWaitingAsync()
     {
         _context.Session?.KeepAlive();
+        if (_context.IsStarved(Offset))
+        {
+            return false;
+        }
+
         if (_isAvailable)
         {
             return true;

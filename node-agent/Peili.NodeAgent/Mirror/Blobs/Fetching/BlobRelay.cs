@@ -108,7 +108,7 @@ internal sealed partial class BlobRelay(
     private async ValueTask<bool> HasUpstreamJustFailedAsync(RelayContext context)
     {
         if (context is not { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
-            || (!session.IsOrigin && state.SinceUpstreamBytes < TransferTiming.Tick))
+            || (!session.IsOrigin && state.SinceUpstreamBytes < TransferTiming.Tick) || context.Request.ShouldLeave())
         {
             return false;
         }

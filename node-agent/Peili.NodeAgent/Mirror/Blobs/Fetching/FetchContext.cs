@@ -111,6 +111,9 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public virtual bool IsNeeded(long offset) => true;
 
+    /// <summary>Returns true if the fetch is left to upstream from an offset on, because this agent gets too little CPU.</summary>
+    public virtual bool IsStarved(long offset) => false;
+
     /// <summary>Returns true if the fetch has to end without a byte instead of waiting for another node's download.</summary>
     public virtual bool MustYield() => false;
 

@@ -44,6 +44,8 @@ internal sealed class RelayContext : FetchContext
     public override bool IsNeeded(long offset) =>
         !IsPiece || Session!.Ingest.Length + TransferLimits.IngestStep >= offset || !Session.Ingest.IsActive;
 
+    public override bool IsStarved(long offset) => Request.ShouldLeave() && IsNeeded(offset);
+
     /// <summary>
     /// Returns true if this request has to free its download slot instead of waiting. Otherwise nodes could fill all their slots with
     /// requests that wait for each other's queued downloads. containerd repeats the request behind this node's own downloads. Each

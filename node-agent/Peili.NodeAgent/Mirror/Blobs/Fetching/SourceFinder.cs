@@ -134,7 +134,7 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Searches in rounds, until there is a source or the policy gives up.</summary>
     /// <remarks>
     /// <code>
-    /// 1. Give up if the pull's budget is spent and no other node has left first, or if for too long no node has shown progress.
+    /// 1. Give up if this agent is starved, if the pull's budget is spent and no other node has left first, or if no node shows progress.
     /// 2. Ask the parents. If one is waiting for upstream, wait with it while that is worth it: the next round begins.
     /// 3. Ask the holders, if no parent sends.
     /// 4. End without a source if this node is the origin. Otherwise begin the next round, after a pause if it would be the same.
@@ -150,6 +150,11 @@ internal sealed class SourceFinder(FetchContext context)
         _offset = offset;
         for (var aliveAt = context.Now; !context.IsAbandoned;)
         {
+            if (context.IsStarved(offset))
+            {
+                return GiveUp(UpstreamReason.AgentStarved);
+            }
+
             var isNeeded = context.IsNeeded(offset);
             aliveAt = isNeeded ? aliveAt : context.Now;
             if (isNeeded && _services.Policy.EndSearch(context.State, _parents is not null, context.Since(aliveAt)) is { } reason)

@@ -38,4 +38,8 @@ internal enum UpstreamReason
     /// <summary>No holder was found, but too few agents answered in time to be sure. This is normal while agents start.</summary>
     /// <remarks>If it lasts, see <see href="alerts.md#peilislowlookups">slow lookups</see>.</remarks>
     SearchIncomplete,
+
+    /// <summary>This node's agent got too little CPU, and stepped aside. The pulls of the next seconds are not listed.</summary>
+    /// <remarks>Raise the CPU limit in <c>spec.agent.resources</c>. If there is none, raise the CPU request.</remarks>
+    AgentStarved,
 }

@@ -9,11 +9,15 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 internal sealed class KeptImages
 {
     private volatile HashSet<string> _names = [];
+    private volatile ContentRequest[] _images = [];
     private volatile HashSet<string> _unverified = [];
     private volatile HashSet<string> _watched = [];
 
     /// <summary>Called with an image that the registry did not have for a pull, and with whether it is watched.</summary>
     public Action<string, bool>? NotFound { get; set; }
+
+    /// <summary>The registries of the images that are kept.</summary>
+    public IEnumerable<string> Registries => _images.Select(image => image.Registry).OfType<string>();
 
     /// <summary>Replaces the images. Names are containerd's.</summary>
     /// <param name="names">The images that are kept.</param>
@@ -22,6 +26,7 @@ internal sealed class KeptImages
     public void Set(IEnumerable<string> names, IEnumerable<string> unverified, IEnumerable<string> watched)
     {
         _names = names.ToHashSet(StringComparer.Ordinal);
+        _images = [.. _names.Select(ContentRequest.Parse).OfType<ContentRequest>()];
         _unverified = unverified.ToHashSet(StringComparer.Ordinal);
         _watched = watched.ToHashSet(StringComparer.Ordinal);
     }
@@ -31,6 +36,9 @@ internal sealed class KeptImages
 
     /// <summary>Returns true if an image is kept.</summary>
     public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
+
+    /// <summary>Returns true if an image of a request's repository is kept.</summary>
+    public bool HasRepository(ContentRequest request) => _images.Any(image => image.QualifiedRepository == request.QualifiedRepository);
 
     /// <summary>Returns true if an image is kept by a set with <c>allowUnverified</c>.</summary>
     public bool IsUnverified(ContentRequest question) => _unverified.Contains(question.QualifiedName);

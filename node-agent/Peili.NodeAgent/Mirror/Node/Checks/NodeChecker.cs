@@ -43,7 +43,8 @@ internal sealed partial class NodeChecker(
         using var timer = new PeriodicTimer(Period, time);
         do
         {
-            if (IsDue())
+            // The files of an agent that has stepped aside would read as a fault.
+            if (hosts?.IsAside != true && IsDue())
             {
                 _checkedAt = time.GetTimestamp();
                 _host = new ObservedHost();

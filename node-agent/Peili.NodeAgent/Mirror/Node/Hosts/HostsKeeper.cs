@@ -48,6 +48,8 @@ internal sealed class HostsKeeper(
     private HostsRevision? _revision;
     private bool _isSuspended;
     private bool _isWithdrawn;
+    private volatile bool _isAside;
+    private bool _isSteppingBack;
     private volatile bool _handsOver;
     private bool _ownsBackups;
 
@@ -56,6 +58,9 @@ internal sealed class HostsKeeper(
 
     /// <summary>True if <see cref="Withdraw"/> will restore the original files.</summary>
     public bool HandsOver => _handsOver;
+
+    /// <summary>True between <see cref="StepAside"/> and <see cref="StepBack"/>, if the files do not name the agent.</summary>
+    public bool IsAside => _isAside;
 
     /// <summary>Files of certs.d written since start.</summary>
     public long Written => _log.Written;
@@ -116,6 +121,44 @@ internal sealed class HostsKeeper(
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
             {
                 _log.LogNotWithdrawn(options.HostsDirectory!, exception.Message);
+            }
+        }
+    }
+
+    /// <summary>Removes the registry port from the hosts files until <see cref="StepBack"/>.</summary>
+    /// <param name="except">The registries whose pulls must still come to the agent. Others that share a file with them do so too.</param>
+    /// <exception cref="IOException">certs.d cannot be read.</exception>
+    public void StepAside(IEnumerable<string> except)
+    {
+        lock (_writing)
+        {
+            // Only files that this agent has written, and will write again.
+            if (_state.Step != HostsStep.Mirrored || _isSuspended || _isWithdrawn || _platform.IsOnlyWriter || options.Inspect)
+            {
+                return;
+            }
+
+            _isAside = true;
+            var kept = except.Select(_hosts.FindFileOf).OfType<string>();
+            foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress), [.. kept]))
+            {
+                _log.LogWithdrawal(change);
+            }
+        }
+    }
+
+    /// <summary>Undoes <see cref="StepAside"/>. After a failure, the next periodic write does.</summary>
+    public void StepBack()
+    {
+        lock (_writing)
+        {
+            if (_isAside)
+            {
+                _isAside = false;
+                _settled = null;
+                _isSteppingBack = true;
+                Keep();
+                _isSteppingBack = false;
             }
         }
     }
@@ -317,7 +360,7 @@ internal sealed class HostsKeeper(
                 return options.Inspect ? InspectedHosts.Read(HostRoot.Own, options, _release) : _platform.State;
             }
 
-            if (IsWaitingForVersion || _isSuspended || _isWithdrawn)
+            if (IsWaitingForVersion || _isSuspended || _isWithdrawn || _isAside)
             {
                 return _state.Step == HostsStep.Released ? new HostsState(HostsStep.Pending, null) : _state;
             }
@@ -393,7 +436,7 @@ internal sealed class HostsKeeper(
 
         _reverted.Clear();
         _log.WarnOnce(edits.Warnings);
-        _log.LogChanges(_shared.Apply(edits));
+        _log.LogChanges(_shared.Apply(edits), areCounted: !_isSteppingBack);
         if (!edits.IsEmpty && edits.Skipped.Count == 0)
         {
             _log.LogChanges(_hosts.DeleteUnusedAuthorities());

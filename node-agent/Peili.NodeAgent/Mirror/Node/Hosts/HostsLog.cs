@@ -11,13 +11,13 @@ internal sealed partial class HostsLog(ILogger logger)
     /// <summary>Files of certs.d written since start.</summary>
     public long Written => Interlocked.Read(ref _written);
 
-    public void LogChanges(IReadOnlyList<HostsChange> changes)
+    public void LogChanges(IReadOnlyList<HostsChange> changes, bool areCounted = true)
     {
         foreach (var change in changes)
         {
             if (change.Action == HostsAction.Written)
             {
-                Interlocked.Increment(ref _written);
+                Interlocked.Add(ref _written, areCounted ? 1 : 0);
                 LogWritten(change.Path);
             }
             else if (change.Action != HostsAction.Left)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Hosting;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -12,7 +13,7 @@ namespace Peili.NodeAgent.Mirror.Upstream.Health;
 /// </summary>
 internal sealed partial class RegistryHealth(
     KnownRegistries known, HostSequence hosts, Logins logins, TimeProvider time, FailureTable failures,
-    ILogger<RegistryHealth> logger)
+    ILogger<RegistryHealth> logger, OwnDelay? ownDelay = null)
     : IRegistryHealth, IDisposable
 {
     private const string JobName = "registry probes";
@@ -85,6 +86,13 @@ internal sealed partial class RegistryHealth(
 
     /// <inheritdoc/>
     public void Dispose() => Stop();
+
+    /// <summary>Ends a probe that shows nothing about the registry. Without a status, this refusal ends no grant.</summary>
+    private static void LeaveToRegistry(UpstreamState state, RegistryProbe probe, string reason)
+    {
+        probe.EndedAt = state.Now;
+        probe.Result.TrySetResult(new HostAnswer(HostOutcome.Refused, reason));
+    }
 
     private async Task<HostAnswer?> RequestAsync(
         ProbeRequest request, ProbeReuse reuse, ProbeWait wait, Action? onSilent, CancellationToken cancellationToken)
@@ -183,7 +191,14 @@ internal sealed partial class RegistryHealth(
     {
         try
         {
-            var answer = await hosts.AskAsync(request, () => state.RecordSilence(probe), _stopping.Token);
+            using var watch = ownDelay?.BeginWatch();
+            var answer = await hosts.AskAsync(request, () => state.RecordSilence(probe, watch?.IsMostlyLost == true), _stopping.Token);
+            if (state.Outage is null && watch is not null && LocalShortage.OfCpuMayHaveCaused(answer, watch))
+            {
+                LeaveToRegistry(state, probe, "the agent got too little CPU to tell whether it responds");
+                return;
+            }
+
             if (answer is { IsOutage: true, Status: null } && LocalShortage.Find() is { } shortage)
             {
                 throw shortage;
@@ -201,8 +216,7 @@ internal sealed partial class RegistryHealth(
         catch (Exception exception)
         {
             // The agent stops, lacks resources, or has a defect. None is an outage, so the registry decides.
-            probe.EndedAt = state.Now;
-            probe.Result.TrySetResult(new HostAnswer(HostOutcome.Refused, exception.Message));
+            LeaveToRegistry(state, probe, exception.Message);
             if (!_stopping.IsCancellationRequested)
             {
                 failures.RecordOnce(JobName, state.Registry, exception);

@@ -124,11 +124,13 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
         && probe.Path?.Repository == request.Path?.Repository));
 
     /// <summary>Records that the registry has responded to nothing since a probe began.</summary>
-    public void RecordSilence(RegistryProbe probe)
+    /// <param name="probe">The probe.</param>
+    /// <param name="isOwnDelay">True if the agent hardly ran meanwhile, so that the silence says nothing about the registry.</param>
+    public void RecordSilence(RegistryProbe probe, bool isOwnDelay = false)
     {
         lock (_lock)
         {
-            _isSilent |= probe.EndedAt is null && !(_upAt > probe.StartedAt);
+            _isSilent |= !isOwnDelay && probe.EndedAt is null && !(_upAt > probe.StartedAt);
         }
 
         probe.Silent.TrySetResult();
