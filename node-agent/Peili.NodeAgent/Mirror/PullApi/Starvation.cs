@@ -153,8 +153,8 @@ internal sealed partial class Starvation(
 
     private async Task RecheckAsync(string registry)
     {
-        var probe = health.ProbeAsync(new ProbeRequest(registry, Path: null), ProbeReuse.None, ProbeWait.Full, CancellationToken.None);
-        await Task.WhenAny(probe, Task.Delay(s_maxRecheckTime, time));
+        Task probe = health.ProbeAsync(new ProbeRequest(registry, Path: null), ProbeReuse.None, ProbeWait.Full, CancellationToken.None);
+        await probe.WaitAsync(s_maxRecheckTime, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _rechecked.TryRemove(registry, out _);
     }
 

@@ -10,8 +10,8 @@ internal static class LocalShortage
     /// <summary>A probe needs sockets to containerd, name server, registry and token server, and reads files meanwhile.</summary>
     private const int DescriptorsPerProbe = 16;
 
-    /// <summary>Half of the ten seconds after which clients and servers give up a TLS handshake, which then fails in other ways.</summary>
-    private static readonly TimeSpan s_minBreakingDelay = TimeSpan.FromSeconds(5);
+    /// <summary>Clients and servers give up a TLS handshake after this time, so a request can then fail in any way.</summary>
+    private static readonly TimeSpan s_minBreakingDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns true if a probe has failed without a status while the agent hardly ran.</summary>
     public static bool OfCpuMayHaveCaused(HostAnswer answer, OwnDelay.Watch watch) =>
