@@ -6,7 +6,7 @@ namespace Peili.Pulls.Tests;
 public sealed class StarvedAgentTests(Cluster2_1 nodes) : ClusterTest(nodes), IClassFixture<Cluster2_1>
 {
     /// <summary>More than the agent bears on the busiest machine.</summary>
-    private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(14);
 
     [Fact]
     public async Task The_pull_goes_on_from_the_registry_and_the_agent_returns_to_the_hosts_files()

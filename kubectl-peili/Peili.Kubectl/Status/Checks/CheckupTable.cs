@@ -125,8 +125,8 @@ internal static class CheckupTable
         return new Cell($"pod {pod.Metadata.Name} is not ready{(isNews ? $": {pod.Trouble}" : "")}", Tint.Red);
     }
 
-    private static bool IsAboutPlatformHosts(NodeFinding finding) =>
-        finding.Reason is nameof(Finding.AgentBypassed) or nameof(Finding.FallbackMissing);
+    private static bool IsAboutPullRoutes(NodeFinding finding) =>
+        finding.Reason is nameof(Finding.AgentBypassed) or nameof(Finding.AgentStarved) or nameof(Finding.FallbackMissing);
 
     /// <summary>A node that is down, or cut off, has no finding with a remedy.</summary>
     private static string AdviseOnNetwork(NodeCheckup check)
@@ -145,7 +145,7 @@ internal static class CheckupTable
         { Verdict: Verdict.Compatible, IsReady: true } when NeedsSteps(check) => "The node is ready, but needs the steps above.",
         { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindTcpLimit(check.Node) is { } limit =>
             $"The node is ready. {limit.Message}",
-        { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.Any(IsAboutPlatformHosts) =>
+        { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.Any(IsAboutPullRoutes) =>
             "The node is ready, but not for every pull. See the notes above.",
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",
         { Verdict: Verdict.Unsupported } => "Nodes of this flavor do not support mirroring. They pull from upstream, as without Peili.",

@@ -30,14 +30,11 @@ internal sealed partial class Starvation(
     ILogger<Starvation> logger,
     HostsKeeper? hosts = null)
 {
-    /// <summary>The <see cref="OwnDelay.Arrears"/> that a pull may suffer.</summary>
+    /// <summary>The <see cref="OwnDelay.Arrears"/> that a pull may suffer on a node with CPU to spare.</summary>
     public static readonly TimeSpan MaxArrears = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Shorter than the ten seconds after which kubelet retries a pull, so that the retry finds the agent.</summary>
     public static readonly TimeSpan PauseTime = TimeSpan.FromSeconds(8);
-
-    /// <summary>On a busy node a pull from the registry is slow too, and a rollout should still cost one download.</summary>
-    private const double MaxBusyFactor = 2;
 
     private static readonly TimeSpan s_reviewInterval = TimeSpan.FromSeconds(1);
 
@@ -69,8 +66,8 @@ internal sealed partial class Starvation(
         }
     }
 
-    private bool IsStarved => delay.Arrears is var arrears && arrears > MaxArrears
-        && arrears > MaxArrears * Math.Min(load.Slowdown, MaxBusyFactor);
+    /// <summary>On a busy node containerd is slow too, and a download of its own would only add to the load.</summary>
+    private bool IsStarved => delay.Arrears is var arrears && arrears > MaxArrears && arrears > MaxArrears * load.Slowdown;
 
     /// <summary>Returns true if the agent gives up a request of containerd. The first such request begins the pause.</summary>
     public bool ShouldLeave(ContentRequest content)

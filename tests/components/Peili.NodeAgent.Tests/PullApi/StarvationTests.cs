@@ -36,6 +36,7 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
     private readonly TestDirectory _directory = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow.AddHours(1));
     private readonly StallingClock _cpu = new();
+    private readonly ScriptedLoad _load = new();
     private readonly ScriptedProbe _registries = new();
     private readonly CancellationTokenSource _stopping = new();
     private Task _watching = Task.CompletedTask;
@@ -69,6 +70,20 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
         Get<HostsKeeper>().Written.ShouldBe(written, "the alert on hosts files that keep changing is about other programs");
         _time.Advance(TimeSpan.FromMinutes(15));
         Get<NodeHealth>().ReadProblems().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task It_bears_more_on_a_node_where_everything_is_slow()
+    {
+        _load.Slowdown = 4;
+        await StartAsync();
+        using var watch = Get<OwnDelay>().BeginWatch();
+
+        _cpu.Stall(3 * Starvation.MaxArrears);
+        Starvation.ShouldLeave(s_image).ShouldBeFalse();
+        _cpu.Stall(2 * Starvation.MaxArrears);
+        Starvation.ShouldLeave(s_image).ShouldBeTrue();
+        await Starvation.Withdrawal;
     }
 
     [Theory]
@@ -213,7 +228,7 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
             ResolveTags = TagResolution.WhenUpstreamDown,
         };
         _agent = AgentHost.Build(change?.Invoke(options) ?? options, services => services
-            .AddSingleton<TimeProvider>(_time).AddSingleton(_ => new OwnDelay(_cpu)).AddSingleton<INodeLoad, IdleNode>()
+            .AddSingleton<TimeProvider>(_time).AddSingleton(_ => new OwnDelay(_cpu)).AddSingleton<INodeLoad>(_load)
             .AddSingleton<IContainerdProbe>(_registries).AddSingleton<RegistryHandlerFactory>((_, _) => new NoRoute()));
         _watching = Get<ImageStoreWatcher>().RunAsync(_stopping.Token);
         await Get<ImageStoreWatcher>().WaitForVersionAsync(TestContext.Current.CancellationToken);
@@ -224,6 +239,11 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
         where T : notnull => _agent!.Services.GetRequiredService<T>();
 
     private string ReadHosts(string folder) => File.ReadAllText(_directory.PathOf($"certs.d/{folder}/hosts.toml"));
+
+    private sealed class ScriptedLoad : INodeLoad
+    {
+        public double Slowdown { get; set; } = 1;
+    }
 
     private sealed class ScriptedProbe : IContainerdProbe
     {
