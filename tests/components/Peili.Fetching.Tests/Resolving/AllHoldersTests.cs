@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
-using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.Overlay;
 

@@ -8,7 +8,6 @@ using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Peers.Client;
-using Peili.NodeAgent.Tests.Support;
 using Peili.Overlay;
 using Peili.TestSupport.Agent;
 using Peili.TestSupport.Files;

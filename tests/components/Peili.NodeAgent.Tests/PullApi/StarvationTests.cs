@@ -200,12 +200,12 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
         return (await Get<RegistryHealth>().AskAsync(new ProbeRequest(registry, Path: null), onSilent: () => { })).ShouldNotBeNull();
     }
 
-    private Task StarveAsync()
+    private async Task StarveAsync()
     {
         using var watch = Get<OwnDelay>().BeginWatch();
         _cpu.Stall(TimeSpan.FromSeconds(2));
         Starvation.ShouldLeave(s_image).ShouldBeTrue();
-        return Starvation.Withdrawal;
+        await Starvation.Withdrawal;
     }
 
     private Task EndPauseAsync(TimeSpan within)
