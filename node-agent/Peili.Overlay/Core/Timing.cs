@@ -152,6 +152,6 @@ internal static class Timing
 
     public static readonly TimeSpan ConfirmStep = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A slot is cold so long for a new tracker: the owners hear of the change, and announce within <see cref="Spread"/>.</summary>
+    /// <summary>A new tracker's slot is cold so long: the owners hear of the change, and announce within <see cref="Spread"/>.</summary>
     public static readonly TimeSpan Cold = TimeSpan.FromSeconds(10);
 }

@@ -48,7 +48,7 @@ internal sealed class TrackedSlots
     }
 
     /// <summary>
-    /// Begins to track a slot, with what is left of it from last time. An owner that heard of the changes in another order announces nothing.
+    /// Begins to track a slot, with what is left from last time. An owner that heard of the changes in another order announces nothing.
     /// </summary>
     public void Gain(ushort slot)
     {

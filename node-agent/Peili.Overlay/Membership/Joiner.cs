@@ -209,8 +209,8 @@ internal sealed class Joiner(
         }
     }
 
-    private bool IsOfFormerStart(ByteString encoded) =>
-        memory.TryRead(encoded, out var record) && record!.NameHash == view.SelfRecord.NameHash && record.Session != view.SelfRecord.Session;
+    private bool IsOfFormerStart(ByteString encoded) => memory.TryRead(encoded, out var record)
+        && record!.NameHash == view.SelfRecord.NameHash && record.Session != view.SelfRecord.Session;
 
     /// <summary>Nobody answers: what this node has is all there is, and it is ready.</summary>
     private void StayAlone()

@@ -177,7 +177,7 @@ public sealed class DirectoryTests
         simulation.Nodes[9].Find(simulation, key).Candidates.ShouldBeEmpty();
     }
 
-    /// <summary>Rule: a new tracker answers "unsure" until the owners have told it. Without it a join makes its slots' keys vanish.</summary>
+    /// <summary>Rule: a new tracker answers "unsure" until the owners tell it. Without it a join makes its slots' keys vanish.</summary>
     [Fact]
     public void Nothing_is_lost_while_trackers_come_and_go()
     {
