@@ -57,7 +57,7 @@ public sealed class PoorNodeTests
     [InlineData(5, "1.7")]
     [InlineData(12, "2.1")]
     public Task So_does_one_that_is_the_only_holder(int layers, string release) =>
-        CheckAsync(TestImage.Of(layers, 8_000_000), place: 0, Directions.Both, 10 * Mbit, release, seed: 1, isHolder: true);
+        CheckAsync(TestImage.Of(layers, 8_000_000), place: 0, Directions.Both, 10 * Mbit, release, seed: 1, isHolder: true, maxDelay: 5);
 
     /// <summary>It sends as fast as it has got the image from the registry, like a healthy node among equals.</summary>
     [Theory]

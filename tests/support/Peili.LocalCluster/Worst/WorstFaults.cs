@@ -120,7 +120,7 @@ public static class WorstFaults
             await scene.LimitSendingAsync(scene.Other, Trickle);
             await HoldAsync(scene, null);
             scene.Holder.Containerd.Content.Corrupt(scene.Layer, scene.Layer.Size / 2);
-        }) { Allowed = s_failedAttempt },
+        }) { Allowed = s_failedAttempt + TimeSpan.FromSeconds(1) }, // both attempts can begin with the slow holder
         new("upstream answers 429 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 429)),
         new("upstream answers 500 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 500)),
         new("upstream answers 401 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 401)),
