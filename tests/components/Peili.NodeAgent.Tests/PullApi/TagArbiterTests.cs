@@ -78,7 +78,7 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
     private static async Task<Digest> SelectAsync(TestAgent agent) => await agent.Services.GetRequiredService<TagSelection>()
         .SelectAsync(ContentRequest.Parse(Tag)!, receivedAt: null, Cancellation).FirstAsync(Cancellation);
 
-    /// <summary>Waits until all agents name the same trackers, and these list every holder.</summary>
+    /// <summary>Waits until all agents name the same trackers, and the first one lists every holder. Until then another one polls.</summary>
     private Task WaitUntilAllListAsync(int holders) => Eventually.IsTrueAsync(
         async () =>
         {
@@ -88,6 +88,7 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
             var expected = members.Select((_, index) => index < 2 ? holders : holders - 1);
             return members.TrueForAll(member => member.GetMembers().All(other => other.Status == MemberStatus.Ready))
                 && members.DistinctBy(member => string.Join(' ', member.GetTrackers(key))).Count() == 1
+                && Array.TrueForAll(listings, listing => listing?.Tracker == members[0].GetTrackers(key)[0])
                 && listings.Select(listing => listing is { IsSure: true, HasMore: false } ? listing.Holders.Count : 0).SequenceEqual(expected);
         },
         "the trackers list every holder");
