@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
@@ -77,6 +78,39 @@ public sealed class NodeCheckerTests : IDisposable
         await checker.CheckAsync(HostRoot.Own, TestContext.Current.CancellationToken);
         checker.Report.Verdict.ShouldNotBe(FlavorVerdict.Unknown);
         failures.Read().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_change_is_checked_once_unless_it_shows_a_fault()
+    {
+        await using var containerd = await ContainerdProcess.StartAloneAsync("2.1");
+        var hostsFile = Path.Combine(Directory.CreateDirectory(Path.Combine(containerd.HostsDirectory, "r")).FullName, "hosts.toml");
+        await using var agent = await TestAgent.StartAsync(
+            containerd, [], options => options with { HostsDirectory = containerd.HostsDirectory, Inspect = true });
+        var checker = ActivatorUtilities.CreateInstance<NodeChecker>(agent.Services, new FakeTimeProvider());
+
+        var atStart = await CountChecksAsync();
+        checker.Report!.Verdict.ShouldBe(FlavorVerdict.Compatible, string.Join('\n', checker.Report.Findings));
+        atStart.ShouldBe(1);
+
+        await File.WriteAllTextAsync(hostsFile, "server = \"https://r\"\n[host]\n", TestContext.Current.CancellationToken);
+        (await CountChecksAsync()).ShouldBe(1);
+
+        await File.WriteAllTextAsync(hostsFile, "not TOML", TestContext.Current.CancellationToken);
+        (await CountChecksAsync()).ShouldBe(3);
+
+        async Task<int> CountChecksAsync()
+        {
+            var checks = 0;
+            for (var period = 0; period < 3; period++)
+            {
+                var before = checker.Report;
+                await checker.CheckIfDueAsync(TestContext.Current.CancellationToken);
+                checks += ReferenceEquals(before, checker.Report) ? 0 : 1;
+            }
+
+            return checks;
+        }
     }
 
     [Fact]

@@ -10,8 +10,8 @@ using Peili.NodeAgent.Mirror.Node.Layers;
 namespace Peili.NodeAgent.Mirror.Node.Checks;
 
 /// <summary>
-/// Checks this node, as <c>peili-agent check</c> does, while the agent runs: whenever a file that the last check looked at has changed, some
-/// times after that, for a containerd that was restarted needs a while, and once a minute in any case.
+/// Checks this node, as <c>peili-agent check</c> does, while the agent runs: whenever something that the last check looked at has changed,
+/// and once a minute in any case. A check that finds a fault after a change is repeated, for a containerd that was restarted needs a while.
 /// </summary>
 internal sealed partial class NodeChecker(
     AgentOptions options, LayerKeeper layers, LinkProbe link, FailureTable failures, TimeProvider time, ILogger<NodeChecker> logger,
@@ -30,7 +30,7 @@ internal sealed partial class NodeChecker(
     private long _checkedAt;
     private long _changedAt;
     private bool _hasFailed;
-    private NodeFinding? _obstacle;
+    private AgentFacts? _facts;
     private volatile CheckReport? _report;
 
     /// <summary>What the last check found; null before the first has ended.</summary>
@@ -39,19 +39,24 @@ internal sealed partial class NodeChecker(
     /// <summary>Checks again and again until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        _changedAt = time.GetTimestamp();
         using var timer = new PeriodicTimer(Period, time);
         do
         {
-            // The files of an agent that has stepped aside would read as a fault.
-            if (hosts?.IsAside != true && IsDue())
-            {
-                _checkedAt = time.GetTimestamp();
-                _host = new ObservedHost();
-                await CheckAsync(_host, cancellationToken);
-            }
+            await CheckIfDueAsync(cancellationToken);
         }
         while (await timer.WaitForNextTickAsync(cancellationToken));
+    }
+
+    /// <summary>Checks the node if there is a reason to. A check costs about as much CPU time as a small pull.</summary>
+    public async Task CheckIfDueAsync(CancellationToken cancellationToken)
+    {
+        // The files of an agent that has stepped aside would read as a fault.
+        if (hosts?.IsAside != true && IsDue())
+        {
+            _checkedAt = time.GetTimestamp();
+            _host = new ObservedHost();
+            await CheckAsync(_host, cancellationToken);
+        }
     }
 
     /// <summary>Checks once. Others change the node's files at any moment, so only a second failure in a row ends the verdict.</summary>
@@ -59,10 +64,11 @@ internal sealed partial class NodeChecker(
     {
         try
         {
-            var node = await LookAsync(host, cancellationToken);
+            var facts = ReadFacts();
+            _facts = facts;
+            var node = await LookAsync(host, facts, cancellationToken);
             var report = NodeCheck.Run(node);
-            _obstacle = hosts?.State.Obstacle;
-            _report = _obstacle is { } obstacle ? report.With(node, [obstacle]) : report;
+            _report = facts.Obstacle is { } obstacle ? report.With(node, [obstacle]) : report;
             _hasFailed = false;
             failures.Clear(JobName, Item);
         }
@@ -105,18 +111,23 @@ internal sealed partial class NodeChecker(
         };
     }
 
-    /// <summary>A containerd that did not answer may do so again without a trace in any file.</summary>
     private bool IsDue()
     {
-        if (_hasFailed || _host.HasChanged() || _obstacle != hosts?.State.Obstacle)
+        if (_hasFailed || _host.HasChanged() || _facts != ReadFacts())
         {
             _changedAt = time.GetTimestamp();
+            return true;
         }
 
-        return _report is null or { Verdict: FlavorVerdict.Unknown } || time.GetElapsedTime(_changedAt) <= Settling || time.GetElapsedTime(_checkedAt) >= Longest;
+        // A containerd that did not answer may do so again without a trace in any file.
+        var verdict = _report?.Verdict ?? FlavorVerdict.Unknown;
+        var isSettling = verdict != FlavorVerdict.Compatible && time.GetElapsedTime(_changedAt) <= Settling;
+        return verdict == FlavorVerdict.Unknown || isSettling || time.GetElapsedTime(_checkedAt) >= Longest;
     }
 
-    private async Task<NodeUnderCheck> LookAsync(HostRoot host, CancellationToken cancellationToken)
+    private AgentFacts ReadFacts() => new(hosts?.State.Obstacle, hosts?.State.IsLinked == true, layers.Fault);
+
+    private async Task<NodeUnderCheck> LookAsync(HostRoot host, AgentFacts facts, CancellationToken cancellationToken)
     {
         var flavor = options.Flavor is { } name ? _flavors.Get(name) : _flavors.Detect(new HostFacts(host));
         var node = new NodeUnderCheck
@@ -134,7 +145,7 @@ internal sealed partial class NodeChecker(
             StatePath = options.StatePath,
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),
             KeepsLayers = options.Layers.IsOn,
-            LayersFault = layers.Fault,
+            LayersFault = facts.LayersFault,
             IsLayerDiskFull = layers.IsDiskFull,
         };
         node = await node.AskedAsync(cancellationToken);
@@ -143,4 +154,7 @@ internal sealed partial class NodeChecker(
 
     [LoggerMessage(EventId = 129, Level = LogLevel.Warning, Message = "Cannot check this node, retrying: {Reason}")]
     private partial void LogFailed(string reason);
+
+    /// <summary>What a check takes from other parts of the agent. No file shows a change of it.</summary>
+    private sealed record AgentFacts(NodeFinding? Obstacle, bool IsLinked, string? LayersFault);
 }
