@@ -1,4 +1,6 @@
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Hosting;
 
@@ -13,7 +15,8 @@ public sealed class RestingMemoryTests
         var used = TimeSpan.Zero;
         var period = 0;
         var collections = new List<int>();
-        var memory = new RestingMemory(TimeProvider.System, () => used, Collect);
+        using var delay = new OwnDelay(TimeProvider.System);
+        var memory = new RestingMemory(TimeProvider.System, delay, () => used, Collect);
 
         for (period = 1; period <= 200; period++)
         {
@@ -29,5 +32,26 @@ public sealed class RestingMemoryTests
             collections.Add(period);
             used += TimeSpan.FromMilliseconds(100);
         }
+    }
+
+    [Fact]
+    public void A_starved_agent_collects_only_after_its_pull()
+    {
+        var clock = new StallingClock();
+        var collections = 0;
+        using var delay = new OwnDelay(clock);
+        var memory = new RestingMemory(clock, delay, () => TimeSpan.Zero, () => collections++);
+
+        using (delay.BeginWatch())
+        {
+            clock.Stall(TimeSpan.FromSeconds(5));
+            memory.EndPeriod();
+        }
+
+        collections.ShouldBe(0);
+
+        clock.Run(TimeSpan.FromSeconds(6));
+        memory.EndPeriod();
+        collections.ShouldBe(1);
     }
 }
