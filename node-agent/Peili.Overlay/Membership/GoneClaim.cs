@@ -7,5 +7,6 @@ namespace Peili.Overlay.Membership;
 /// <param name="Incarnation">Which incarnation of it.</param>
 /// <param name="State">Dead, or left.</param>
 /// <param name="By">The session of whoever says so.</param>
+/// <param name="Deadline">Until when the member may answer, in ticks.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct GoneClaim(ulong Of, uint Incarnation, MemberState State, ulong By);
+internal readonly record struct GoneClaim(ulong Of, uint Incarnation, MemberState State, ulong By, long Deadline);

@@ -172,15 +172,23 @@ internal sealed class MemberTable(
             return said.By != by && said.By != 0 && by != 0;
         }
 
-        saidGone[member] = new GoneClaim(view[member].Session, incarnation, state, by);
-        timers.Add(timers.Now + view.TimeoutOf(member, Timing.GoneCheck), TimerKind.Gone, (uint)member);
+        var deadline = timers.Now + view.TimeoutOf(member, Timing.GoneCheck);
+        saidGone[member] = new GoneClaim(view[member].Session, incarnation, state, by, deadline);
+        timers.Add(deadline, TimerKind.Gone, (uint)member);
         pings.Send(member);
         return false;
     }
 
     public void BelieveGone(int member)
     {
-        if (saidGone.Remove(member, out var said) && said.Of == view[member].Session && said.Incarnation >= view[member].Incarnation && view[member].IsLive)
+        // The timer may be that of an earlier claim.
+        if (!saidGone.TryGetValue(member, out var said) || timers.Now < said.Deadline)
+        {
+            return;
+        }
+
+        saidGone.Remove(member);
+        if (said.Of == view[member].Session && said.Incarnation >= view[member].Incarnation && view[member].IsLive)
         {
             Change(member, said.Incarnation, said.State, said.State == MemberState.Left ? MemberStatus.Leaving : view[member].Status, withRecord: false);
         }

@@ -29,4 +29,23 @@ public sealed class MemberTableTests
         parts.View[3].State.ShouldBe(MemberState.Dead);
         parts.View[4].State.ShouldBe(MemberState.Alive);
     }
+
+    [Fact]
+    public void Member_that_has_answered_one_claim_gets_the_whole_time_for_the_next()
+    {
+        using var parts = new PartsFixture(members: 6);
+        parts.Members.IsGone(3, 1, MemberState.Dead, teller: 1);
+        Advance(90);
+        parts.Members.ForgetClaim(3);
+        parts.Members.IsGone(3, 1, MemberState.Dead, teller: 1);
+
+        Advance(99);
+        parts.View[3].State.ShouldBe(MemberState.Alive);
+
+        Advance(1);
+        parts.View[3].State.ShouldBe(MemberState.Dead);
+
+        void Advance(int milliseconds) =>
+            parts.Advance(TimeSpan.FromMilliseconds(milliseconds), timer => parts.Members.BelieveGone((int)timer.Number));
+    }
 }
