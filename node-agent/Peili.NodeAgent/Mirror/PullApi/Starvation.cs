@@ -33,6 +33,9 @@ internal sealed partial class Starvation(
     /// <summary>The <see cref="OwnDelay.Arrears"/> that a pull may suffer on a node with CPU to spare.</summary>
     public static readonly TimeSpan MaxArrears = TimeSpan.FromSeconds(1.5);
 
+    /// <summary>A busy node multiplies <see cref="MaxArrears"/> by at most this, so that a pull loses less than five seconds.</summary>
+    private const double MaxSlowdown = 3;
+
     /// <summary>Shorter than the ten seconds after which kubelet retries a pull, so that the retry finds the agent.</summary>
     public static readonly TimeSpan PauseTime = TimeSpan.FromSeconds(8);
 
@@ -67,7 +70,8 @@ internal sealed partial class Starvation(
     }
 
     /// <summary>On a busy node containerd is slow too, and a download of its own would only add to the load.</summary>
-    private bool IsStarved => delay.Arrears is var arrears && arrears > MaxArrears && arrears > MaxArrears * load.Slowdown;
+    private bool IsStarved =>
+        delay.Arrears is var arrears && arrears > MaxArrears && arrears > MaxArrears * Math.Min(load.Slowdown, MaxSlowdown);
 
     /// <summary>Returns true if the agent gives up a request of containerd. The first such request begins the pause.</summary>
     public bool ShouldLeave(ContentRequest content)

@@ -72,16 +72,18 @@ public sealed class StarvationTests(Nodes nodes) : IAsyncDisposable
         Get<NodeHealth>().ReadProblems().ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task It_bears_more_on_a_node_where_everything_is_slow()
+    [Theory]
+    [InlineData(2, 2.5)]
+    [InlineData(8, 4)]
+    public async Task It_bears_more_on_a_busy_node_but_less_than_five_seconds(double slowdown, double borneSeconds)
     {
-        _load.Slowdown = 4;
+        _load.Slowdown = slowdown;
         await StartAsync();
         using var watch = Get<OwnDelay>().BeginWatch();
 
-        _cpu.Stall(3 * Starvation.MaxArrears);
+        _cpu.Stall(TimeSpan.FromSeconds(borneSeconds));
         Starvation.ShouldLeave(s_image).ShouldBeFalse();
-        _cpu.Stall(2 * Starvation.MaxArrears);
+        _cpu.Stall(TimeSpan.FromSeconds(1));
         Starvation.ShouldLeave(s_image).ShouldBeTrue();
         await Starvation.Withdrawal;
     }
