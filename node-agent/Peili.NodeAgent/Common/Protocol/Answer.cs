@@ -16,6 +16,9 @@ internal readonly record struct Answer(RequestOutcome Outcome, RegistryError? Er
     /// <summary>404: it is not here.</summary>
     public static Answer Missing(RegistryPath path, string reason) => new(RequestOutcome.Miss, RegistryError.Unknown(path, reason));
 
+    /// <summary>404: the registry has to answer this.</summary>
+    public static Answer Left(RegistryPath path, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(path, reason));
+
     /// <summary>The answer that a transfer was.</summary>
     public static Answer Of(TransferOutcome outcome) => new(outcome switch
     {

@@ -66,7 +66,7 @@ internal sealed class LeftRequests(
         await starvation.Withdrawal.WaitAsync(s_maxWithdrawalWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!containerd.NotFoundHidesErrors(request.Http.Request))
         {
-            return new Answer(RequestOutcome.LeftToUpstream, RegistryError.Unknown(request.Content.Path, Reason));
+            return Answer.Left(request.Content.Path, Reason);
         }
 
         ContainerdAnswers.Defer(request.Http, Reason);

@@ -56,9 +56,6 @@ internal sealed class NameResolution(
     public bool IsTagInOutage(MirrorRequest request) =>
         request.Content is { Digest: null, Registry: { } registry } && (policy.IsShared || health.Read(registry).IsDown);
 
-    private static Answer Left(ContentRequest content, string reason) =>
-        new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(content.Path, reason));
-
     /// <summary>containerd names the media type that it expects first. The resolution has already asked for the index.</summary>
     private static bool IsForIndex(HttpRequest request) =>
         request.Headers.Accept.ToString().Split(',')[0].Trim() is MediaTypes.OciIndex or MediaTypes.DockerManifestList;
@@ -118,8 +115,9 @@ internal sealed class NameResolution(
         }
 
         return resolution.Outcome == ResolutionOutcome.NotHeld
-            ? Left(content, "no node of this cluster holds it")
-            : Left(content, $"what it means, and who may have it, is left to {content.Registry} (--resolve-tags, --private-images)");
+            ? Answer.Left(content.Path, "no node of this cluster holds it")
+            : Answer.Left(
+                content.Path, $"what it means, and who may have it, is left to {content.Registry} (--resolve-tags, --private-images)");
     }
 
     /// <summary>Every containerd goes on to the registry after a 502, and quotes its status line if the pull fails there too.</summary>
@@ -129,7 +127,7 @@ internal sealed class NameResolution(
         var explanation = refused.Record(resolution);
         if (!RegistryAccess.IsContainerd(request.Http.Request))
         {
-            return Left(content, explanation);
+            return Answer.Left(content.Path, explanation);
         }
 
         var failure = resolution.Answer is { IsOutage: true } answer ? $". {content.Registry} failed: {answer.Message}" : "";
@@ -162,7 +160,9 @@ internal sealed class NameResolution(
             request = mayReport ? reports.Attach(request, credentials) : request;
         }
 
-        return new NameDecision(request, isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null);
+        return isReported
+            ? new NameDecision(request, Answer.Left(content.Path, $"{content.Registry} is to see each pull (--report-pulls)"))
+            : new NameDecision(request);
     }
 
     private static bool IsSecondQuestion(MirrorRequest request) => request.IsHead
