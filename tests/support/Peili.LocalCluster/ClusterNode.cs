@@ -42,6 +42,7 @@ public sealed class ClusterNode : IAsyncDisposable
     internal static async Task<ClusterNode> StartAsync(
         Machine machine, string directory, ContainerdPaths paths, NodeOptions options, Func<IReadOnlyList<string>> everyPeer, CancellationToken cancellationToken)
     {
+        machine.IsLowPriority = options.IsLowPriority;
         var containerd = await NodeContainerd.StartAsync(machine, paths, options.Containerd, options.Settings, cancellationToken);
         await WriteHostsAsync(containerd.HostsDirectory, cancellationToken);
         return new ClusterNode(machine, containerd, directory, everyPeer);

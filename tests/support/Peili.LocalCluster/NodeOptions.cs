@@ -10,4 +10,7 @@ public sealed record NodeOptions
 
     /// <summary>The configuration of its containerd.</summary>
     public ContainerdSettings Settings { get; init; } = new();
+
+    /// <inheritdoc cref="Network.Machine.IsLowPriority"/>
+    public bool IsLowPriority { get; init; }
 }

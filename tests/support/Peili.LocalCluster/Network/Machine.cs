@@ -44,6 +44,9 @@ public sealed class Machine : IAsyncDisposable
     /// <summary>Its only address besides the loopback's.</summary>
     public IPAddress Address { get; }
 
+    /// <summary>True if its programs get the CPUs after this process, whose servers stand for machines with CPUs of their own.</summary>
+    public bool IsLowPriority { get; internal set; }
+
     /// <summary>Starts a program here. PATH is set; nothing else of the environment differs from this process's, but for <paramref name="environment"/>.</summary>
     /// <param name="program">A name on PATH, or an absolute path. The working directory is /.</param>
     /// <param name="arguments">Its arguments.</param>
@@ -57,10 +60,13 @@ public sealed class Machine : IAsyncDisposable
         Action<string>? onOutput = null,
         CancellationToken cancellationToken = default)
     {
+        string[] nice = IsLowPriority ? [Tools.Find("nice"), "-n", "19"] : [];
+        string[] command = [.. nice, program, .. arguments];
+
         // nsenter would stop itself when its child is stopped, and then never see it end; unshare only waits.
         var wrapper = Command.Start(
             "nsenter",
-            [.. EnterArguments, "--pid", "--no-fork", "--", Tools.Find("unshare"), "--fork", "--kill-child", "--", program, .. arguments],
+            [.. EnterArguments, "--pid", "--no-fork", "--", Tools.Find("unshare"), "--fork", "--kill-child", "--", .. command],
             new() { Environment = environment });
         return MachineProcess.AttachAsync(wrapper, onOutput, cancellationToken);
     }

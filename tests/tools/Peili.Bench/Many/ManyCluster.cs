@@ -53,7 +53,14 @@ internal sealed class ManyCluster(
     {
         _trust = await TrustStore.WriteAsync(cluster.Directory, authority, cancellationToken);
         await cluster.Upstream.Machine.UseStaticNeighborsAsync(cancellationToken);
-        var options = new NodeOptions { Containerd = HealthyCluster.Release, Settings = new ContainerdSettings { Environment = _trust } };
+        var options = new NodeOptions
+        {
+            Containerd = HealthyCluster.Release,
+            Settings = new ContainerdSettings { Environment = _trust },
+
+            // The registry runs in this process. With one thread's share of the CPUs, its TLS handshakes would time out.
+            IsLowPriority = true,
+        };
         await new Progress(screen).ForEachAsync([.. Enumerable.Range(0, count)], "nodes", StartedAtOnce, AddAsync, cancellationToken);
 
         async Task AddAsync(int number)
