@@ -27,7 +27,7 @@ public sealed class StarvedAgentTests(Cluster2_1 nodes) : ClusterTest(nodes), IC
         await ShouldHoldAsync(puller, image.Image);
         var status = (await AgentCommand.RunAsync(puller, ["status"], Cancelled)).Output;
         status.ShouldContain("Raise the CPU limit");
-        puller.Agent.Log.ShouldContain("(AgentStarved)");
+        puller.Agent.Log.ShouldContain("(AgentStarved)", customMessage: puller.Agent.Log);
         puller.Agent.Log.ShouldContain("Removed the registry port from");
         puller.Agent.Log.ShouldNotContain("does not respond");
         var hosts = Path.Combine(puller.Containerd.HostsDirectory, "_default", "hosts.toml");

@@ -235,6 +235,12 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>Replaces a slow source by another node, or leaves it for upstream.</summary>
     private async ValueTask ReviewAsync(BodyStream body)
     {
+        if (_context.IsStarved(Offset))
+        {
+            // The lost time is this agent's own. The next read gives up, and blames nobody.
+            return;
+        }
+
         _ = _parent?.PollAsync();
         Refresh(body);
         var isSlow = _services.Policy.ShouldSwitch(_state, body.IsGrowing, _lost, _isInOtherZone);
