@@ -36,10 +36,21 @@ public sealed class MembershipTests(Cluster1_6 nodes) : ClusterTest(nodes)
         var file = Path.Combine(Nodes.Cluster.Directory, "seeds");
         await File.WriteAllTextAsync(file, "# nobody yet\n", Cancelled);
 
-        await third.Agent.StartAsync(Nodes.OptionsOf("--seed-file", file) with { Seeds = [] }, Cancelled);
+        // The others ask their seeds now and then, and would find this node.
+        var others = Nodes.Cluster.Nodes.Except([third]).ToList();
+        others.ForEach(node => node.Agent.Pause());
+        try
+        {
+            await third.Agent.StartAsync(Nodes.OptionsOf("--seed-file", file) with { Seeds = [] }, Cancelled);
 
-        (await StatusOf(third)).GetProperty("overlay").GetProperty("members").GetArrayLength().ShouldBe(0);
-        (await StatusOf(third)).GetProperty("notReady").ValueKind.ShouldBe(System.Text.Json.JsonValueKind.Null);
+            (await StatusOf(third)).GetProperty("overlay").GetProperty("members").GetArrayLength().ShouldBe(0);
+            (await StatusOf(third)).GetProperty("notReady").ValueKind.ShouldBe(System.Text.Json.JsonValueKind.Null);
+        }
+        finally
+        {
+            others.ForEach(node => node.Agent.Resume());
+        }
+
         await File.WriteAllTextAsync(file, $"{Nodes.First.Name}:{AgentProcess.PeerPort}\n", Cancelled);
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
     }
