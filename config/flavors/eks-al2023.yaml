@@ -21,31 +21,7 @@ remediation:
   units: [containerd.service]
   # nodeadm renders config.toml at each boot, from user data and from the files in this directory.
   bootFile: /etc/eks/nodeadm.d/90-peili.yaml
-  bootTexts:
-  - config: 2
-    text: |
-      apiVersion: node.eks.aws/v1alpha1
-      kind: NodeConfig
-      spec:
-        containerd:
-          config: |
-            version = 2
-            [plugins."io.containerd.grpc.v1.cri".containerd]
-              discard_unpacked_layers = false
-            [plugins."io.containerd.grpc.v1.cri".registry]
-              config_path = "/etc/containerd/certs.d"
-  - config: 3
-    text: |
-      apiVersion: node.eks.aws/v1alpha1
-      kind: NodeConfig
-      spec:
-        containerd:
-          config: |
-            version = 3
-            [plugins."io.containerd.cri.v1.images"]
-              discard_unpacked_layers = false
-            [plugins."io.containerd.cri.v1.images".registry]
-              config_path = "/etc/containerd/certs.d"
+  bootSettings: /run/eks/nodeadm/config.json
 bootstrap:
   edits: Hosts
   text: 'Add it to the user data as a MIME part of type text/x-shellscript. The AMI has the sandbox image. These nodes discard the
@@ -55,8 +31,9 @@ why: 'The agent keeps the layers that containerd would discard.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
+# remediate writes this snippet to bootFile. No snippet has a version, because nodeadm would put that over the version of its template.
 - findings: [LayersDiscarded, ConfigPathList]
-  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Change both settings together, because containerd ignores the list once it no longer discards layers.{remediate}'
+  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Use the plugin names cri.v1 only if your user data has them already, whatever version config.toml has: they make nodeadm ignore your settings under grpc.v1.cri. Change both settings together, because containerd ignores the list once it no longer discards layers.{remediate}'
   snippets:
   - config: 2
     text: |
@@ -65,11 +42,10 @@ steps:
       spec:
         containerd:
           config: |
-            version = 2
             [plugins."io.containerd.grpc.v1.cri".containerd]
               discard_unpacked_layers = false
             [plugins."io.containerd.grpc.v1.cri".registry]
-              config_path = "/etc/containerd/certs.d"
+              config_path = "{hosts}"
   - config: 3
     text: |
       apiVersion: node.eks.aws/v1alpha1
@@ -77,13 +53,12 @@ steps:
       spec:
         containerd:
           config: |
-            version = 3
             [plugins."io.containerd.cri.v1.images"]
               discard_unpacked_layers = false
             [plugins."io.containerd.cri.v1.images".registry]
-              config_path = "/etc/containerd/certs.d"
+              config_path = "{hosts}"
 - finding: ConfigPathUnset
-  text: 'Set config_path to "{hosts}" in {config}. If the file has the table below, do not repeat its header. Do the same in the user data, from which nodeadm writes that file at each boot. Then, one node at a time: {restart}.{remediate}'
+  text: 'Set config_path to "{hosts}" in {config}. If the file has the table below, do not repeat its header. nodeadm writes that file at each boot, so also set config_path in the user data, under the plugin names that it has already. Then, one node at a time: {restart}.{remediate}'
   snippets:
   - config: 2
     text: |
@@ -98,27 +73,14 @@ steps:
 # remediate writes this snippet, with its own number, to a file beside bootFile.
 - finding: UnpackingInTurn
   text: 'Add this to the user data or to /etc/eks/nodeadm.d, with the number of spare processors.{remediate-unpacks}'
-  snippets:
-  - config: 2
-    text: |
-      apiVersion: node.eks.aws/v1alpha1
-      kind: NodeConfig
-      spec:
-        containerd:
-          config: |
-            version = 2
-            [plugins."io.containerd.transfer.v1.local"]
-              max_concurrent_unpacks = 4
-  - config: 3
-    text: |
-      apiVersion: node.eks.aws/v1alpha1
-      kind: NodeConfig
-      spec:
-        containerd:
-          config: |
-            version = 3
-            [plugins."io.containerd.transfer.v1.local"]
-              max_concurrent_unpacks = 4
+  snippet: |
+    apiVersion: node.eks.aws/v1alpha1
+    kind: NodeConfig
+    spec:
+      containerd:
+        config: |
+          [plugins."io.containerd.transfer.v1.local"]
+            max_concurrent_unpacks = 4
 - finding: UnpackingUnsafe
   text: 'Use a newer AMI, or remove max_concurrent_unpacks from the user data and from /etc/eks/nodeadm.d. Then replace the node, because images that it has unpacked may be wrong.'
 confidence: SourceRead

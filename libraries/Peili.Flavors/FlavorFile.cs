@@ -107,7 +107,7 @@ public static class FlavorFile
             Path = ReadPath(fields, "path"),
             Units = fields.Strings("units"),
             BootFile = ReadPath(fields, "bootFile"),
-            BootSnippets = ReadSnippets(fields, "bootText", "bootTexts"),
+            BootSettings = ReadPath(fields, "bootSettings"),
             Why = fields.Optional("why"),
         };
         fields.Done();
@@ -121,9 +121,9 @@ public static class FlavorFile
             throw fields.Wrong("path", "must be set for a drop-in, and only for one");
         }
 
-        return remediation.BootFile is null == (remediation.BootSnippets.Count == 0)
+        return remediation.BootFile is null == remediation.BootSettings is null
             ? remediation
-            : throw fields.Wrong("bootFile", "must be set together with bootText or bootTexts");
+            : throw fields.Wrong("bootFile", "must be set together with bootSettings");
     }
 
     private static FlavorBootstrap ReadBootstrap(FlavorFields fields)
@@ -159,21 +159,21 @@ public static class FlavorFile
     {
         IReadOnlyList<Finding> findings = fields.OneOrMoreOf<Finding>("finding", "findings");
         var text = fields.Required("text");
-        var snippets = ReadSnippets(fields, "snippet", "snippets");
+        var snippets = ReadSnippets(fields);
         fields.Done();
         return findings.Select(finding => new FlavorStep(finding, text, snippets));
     }
 
     /// <summary>One text for every version of the configuration, or one for each from a version on.</summary>
-    private static List<FlavorSnippet> ReadSnippets(FlavorFields fields, string one, string several)
+    private static List<FlavorSnippet> ReadSnippets(FlavorFields fields)
     {
-        if (fields.Optional(one) is { } text)
+        if (fields.Optional("snippet") is { } text)
         {
             return [new FlavorSnippet(0, text)];
         }
 
         var snippets = new List<FlavorSnippet>();
-        foreach (var item in fields.Mappings(several))
+        foreach (var item in fields.Mappings("snippets"))
         {
             snippets.Add(new FlavorSnippet(item.RequiredNumber("config"), item.Required("text")));
             item.Done();
@@ -181,7 +181,7 @@ public static class FlavorFile
 
         return snippets.Zip(snippets.Skip(1)).All(pair => pair.First.Config < pair.Second.Config)
             ? snippets
-            : throw fields.Wrong(several, "must be in the order of their versions");
+            : throw fields.Wrong("snippets", "must be in the order of their versions");
     }
 
     private static bool IsNodeField(string name) => FlavorRule.NodeFields.Contains(name)

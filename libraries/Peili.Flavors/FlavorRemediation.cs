@@ -15,12 +15,9 @@ public sealed record FlavorRemediation
     /// <summary>A file from which the system writes the configuration anew at each boot, and which therefore needs the remedy too; null elsewhere.</summary>
     public string? BootFile { get; init; }
 
-    /// <summary>What goes into <see cref="BootFile"/>, by version of containerd's configuration.</summary>
-    public IReadOnlyList<FlavorSnippet> BootSnippets { get; init; } = [];
+    /// <summary>The file in which that system has merged the settings of the last boot; null without <see cref="BootFile"/>.</summary>
+    public string? BootSettings { get; init; }
 
     /// <summary>Why no file of the host is edited; null where one is.</summary>
     public string? Why { get; init; }
-
-    /// <summary>What goes into <see cref="BootFile"/> for a configuration of this version.</summary>
-    public string? BootTextFor(int config) => FlavorSnippet.For(BootSnippets, config);
 }

@@ -99,7 +99,8 @@ internal static class RemediateCommand
                 return Refuse(report, unmanaged.Message);
             }
 
-            if (parsed.GetValue(NoRestart) && plan.Refusal is null && (plan.Edits.Count > 0 || IsStale(report)))
+            var editsOnlyBootFiles = plan.IsOnlyForBoot && !IsStale(report);
+            if ((parsed.GetValue(NoRestart) || editsOnlyBootFiles) && plan.Refusal is null && (plan.Edits.Count > 0 || IsStale(report)))
             {
                 return EditOnly(parsed, node, planner, plan, report);
             }
@@ -160,7 +161,9 @@ internal static class RemediateCommand
             return Fail("remediation failed");
         }
 
-        return Succeed($"the files are correct. They take effect at the next reboot, or after: systemctl restart {ServiceOf(node)}");
+        return Succeed(plan.IsOnlyForBoot && !IsStale(report)
+            ? "the files for the next boot are correct"
+            : $"the files are correct. They take effect at the next reboot, or after: systemctl restart {ServiceOf(node)}");
     }
 
     /// <summary>Somebody edited the files and did not restart containerd; or an earlier run was killed in between.</summary>

@@ -37,7 +37,7 @@ public sealed class FlavorFileTests
     [InlineData("edits: Config", "edits: File", "remediation.edits is \"File\", must be one of None, Config, DropIn")]
     [InlineData("edits: Config", "edits: None", "remediation.why must be set when nothing is edited")]
     [InlineData("edits: Config", "edits: DropIn", "remediation.path must be set for a drop-in")]
-    [InlineData("edits: Config", "edits: Config, bootFile: /etc/a", "remediation.bootFile must be set together with bootText")]
+    [InlineData("edits: Config", "edits: Config, bootFile: /etc/a", "remediation.bootFile must be set together with bootSettings")]
     [InlineData("edits: Config", "edits: Config, path: a.toml", "remediation.path must be an absolute path")]
     [InlineData("registryAuth: header", "registryAuth: yes", "registryAuth must be header or none")]
     [InlineData("sources: []", "sources: text", "a.yaml:13: sources must be a list")]

@@ -35,15 +35,13 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
         }
 
         // A number that somebody wrote into the configuration by hand is gone after the next boot.
-        if (release.HasParallelUnpack && UnpackingBootFile(ConcurrentUnpacks, configuration.RootVersion) is { } boot
-            && !boot.After.AsSpan().SequenceEqual(boot.Before))
-        {
-            wish = wish with { ConcurrentUnpacks = ConcurrentUnpacks };
-        }
-
+        var unpacks = wish.ConcurrentUnpacks ?? (release.HasParallelUnpack ? ConcurrentUnpacks : null);
+        var folder = wish.ConfigPath ?? (configuration.Images.HostsDirectories is [var only] ? only : hostsDirectory);
+        var here = flavor with { Paths = flavor.Paths with { Hosts = folder } };
+        var bootFiles = new BootFiles(host, here).Plan(needsMirroring: !wish.CanMirror, unpacks);
         if (wish.IsFulfilled && configuration is { Refusal: null, CriRefusal: null })
         {
-            return new Plan(wish, []);
+            return new Plan(wish, bootFiles) { IsOnlyForBoot = bootFiles.Count > 0 };
         }
 
         if (flavor.Remediation.Edits == RemediationKind.None)
@@ -51,8 +49,13 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             return new Plan(wish, [], flavor.Remediation.Why!);
         }
 
-        return Wish.Obstacle(configuration) is { } obstacle ? new Plan(wish, [], obstacle)
-            : WithCopies(configuration, flavor.Remediation.Edits == RemediationKind.DropIn ? DropIn(configuration, wish) : Edit(configuration, wish));
+        if (Wish.Obstacle(configuration) is { } obstacle)
+        {
+            return new Plan(wish, [], obstacle);
+        }
+
+        var plan = flavor.Remediation.Edits == RemediationKind.DropIn ? DropIn(configuration, wish) : Edit(configuration, wish, bootFiles);
+        return WithCopies(configuration, plan);
     }
 
     /// <summary>What containerd read in the other folders of <c>config_path</c> has to be in the one that stays, before it alone counts.</summary>
@@ -84,7 +87,7 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
     /// <exception cref="ConfigurationException">A file of it cannot be read, or is not TOML.</exception>
     private EffectiveConfiguration Read() => ConfigurationReader.Read(host, configFile, release, flavor.MergedDropIns);
 
-    private Plan Edit(EffectiveConfiguration configuration, Wish wish)
+    private Plan Edit(EffectiveConfiguration configuration, Wish wish, List<FileEdit> bootFiles)
     {
         using var editor = new ConfigurationEditor(configFile, configuration);
         if (editor.Fulfil(wish) is not { } files)
@@ -92,21 +95,8 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             return new Plan(wish, [], $"cannot set {wish} in {Names(configuration)} without changing other settings");
         }
 
-        List<FileEdit> edits = [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content))];
-        if (!wish.CanMirror && flavor.Remediation is { BootFile: { } boot } remediation && remediation.BootTextFor(configuration.RootVersion) is { } text)
-        {
-            var own = flavor.Paths.Hosts is { } usual ? text.Replace(usual, hostsDirectory, StringComparison.Ordinal) : text;
-            edits.Add(FileEdit.Of(host, boot, Encoding.UTF8.GetBytes(own)));
-        }
-
-        return new Plan(wish, UnpackingBootFile(wish.ConcurrentUnpacks, configuration.RootVersion) is { } unpacking ? [.. edits, unpacking] : edits);
+        return new Plan(wish, [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content)), .. bootFiles]);
     }
-
-    /// <summary>For a platform that writes the configuration anew at each boot: a file of its own, which a later plan without that number leaves alone.</summary>
-    private FileEdit? UnpackingBootFile(long? unpacks, int version) =>
-        unpacks is not null && flavor.Remediation.BootFile is { } boot && flavor.StepFor(Finding.UnpackingInTurn)?.SnippetFor(version) is { } snippet
-            ? FileEdit.Of(host, $"{Path.ChangeExtension(boot, null)}-unpacking{Path.GetExtension(boot)}", Encoding.UTF8.GetBytes($"{snippet[..snippet.LastIndexOf('=')]}= {unpacks}\n"))
-            : null;
 
     /// <summary>The flavor merges the file into a configuration of its own making, which only it can say; so nothing but this file is looked at here.</summary>
     private Plan DropIn(EffectiveConfiguration configuration, Wish wish)

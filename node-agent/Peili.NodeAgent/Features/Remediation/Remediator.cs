@@ -67,6 +67,11 @@ internal sealed class Remediator(HostRoot host, Flavor flavor, Planner planner, 
             progress.WriteLine(edit.Before is null ? $"created {edit.Path}" : $"edited {edit.Path}; backup: {backup}{edit.Path}");
         }
 
+        if (plan.Edits.FirstOrDefault(edit => BootFiles.ReplacesHarmfulFile(flavor, edit)) is { } replaced)
+        {
+            progress.WriteLine($"reboot this node if it has booted with the former {replaced.Path}, which may have voided your settings");
+        }
+
         if (plan.NewFolder is { } folder)
         {
             progress.WriteLine($"created {folder}");

@@ -5,7 +5,7 @@ using Peili.Flavors;
 namespace Peili.Operator.Cluster.Manifests;
 
 /// <summary>
-/// The folders of a node's /etc that agents read below /host. containerd creates a folder that a pod mounts, and fails where /etc is
+/// The folders of a node that agents read below /host. containerd creates a folder that a pod mounts, and fails where /etc is
 /// read-only, so each is mounted only on the kinds of nodes that have it.
 /// </summary>
 internal static class NodeFolders
@@ -38,6 +38,12 @@ internal static class NodeFolders
         if (flavor.Paths.Units is not null || flavor.Name == unknown.Name)
         {
             yield return "/etc/systemd";
+        }
+
+        // The remedy must fit the settings with which the node has booted.
+        if (flavor.Remediation.BootSettings is { } settings)
+        {
+            yield return Path.GetDirectoryName(settings)!;
         }
 
         // The second folder of the default config_path.

@@ -151,31 +151,6 @@ public sealed class GoldenHostTests
         host.Check(hosts: "/etc/containerd/certs.d").Verdict.ShouldBe(FlavorVerdict.Compatible);
     }
 
-    [Theory]
-    [InlineData("eks-al2023")]
-    [InlineData("eks-al2023-1.29")]
-    public void What_is_left_for_the_next_boot_makes_what_nodeadm_renders_compatible(string name)
-    {
-        using var host = new GoldenHost(name) { KeepsLayers = false };
-        var pristine = host.Read("/etc/containerd/config.toml");
-        Remediate(host);
-        host.Write("/etc/containerd/config.toml", pristine);
-
-        PlatformStandIns.RenderByNodeadm(host, host.Read("/etc/eks/nodeadm.d/90-peili.yaml"));
-
-        host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
-    }
-
-    [Theory]
-    [InlineData("eks-al2023")]
-    [InlineData("eks-al2023-1.29")]
-    public void What_check_prints_for_nodeadm_can_be_pasted(string name)
-    {
-        using var host = new GoldenHost(name) { KeepsLayers = false };
-        PlatformStandIns.RenderByNodeadm(host, SnippetOf(host, Finding.LayersDiscarded));
-        host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
-    }
-
     [Fact]
     public void What_check_prints_for_kind_can_be_pasted()
     {

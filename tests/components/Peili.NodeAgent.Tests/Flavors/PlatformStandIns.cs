@@ -42,10 +42,6 @@ internal static class PlatformStandIns
         }
     }
 
-    /// <summary>nodeadm merges what a NodeConfig says into the configuration that it renders at each boot.</summary>
-    public static void RenderByNodeadm(GoldenHost host, string nodeConfig) =>
-        Merge(host, "/etc/containerd/config.toml", Yaml(nodeConfig)["spec"]["containerd"]["config"].ToString());
-
     /// <summary>kind merges each patch into the node's configuration when it makes the cluster.</summary>
     public static void PatchByKind(GoldenHost host, string cluster)
     {

@@ -135,25 +135,6 @@ public sealed class UnpackingTests
         Plan(host, 4).Edits.ShouldHaveSingleItem().Path.ShouldBe("/etc/eks/nodeadm.d/90-peili-unpacking.yaml");
     }
 
-    [Fact]
-    public void On_EKS_it_outlasts_a_boot_and_a_later_remediation()
-    {
-        using var host = new GoldenHost("eks-al2023");
-        var pristine = host.Read(Config);
-        Remediate(host, 12);
-        host.Write(Config, pristine);
-        Remediate(host, null);
-        host.Write(Config, pristine);
-
-        foreach (var file in Directory.GetFiles(host.Root.At("/etc/eks/nodeadm.d"), "*.yaml"))
-        {
-            PlatformStandIns.RenderByNodeadm(host, File.ReadAllText(file));
-        }
-
-        UnpacksOf(host).ShouldBe(12);
-        host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
-    }
-
     [Theory]
     [InlineData("containerd.service", "", "/usr/bin/runc", true)]
     [InlineData("containerd.service", "", "/usr/bin/runc /usr/local/bin/igzip", false)]

@@ -93,7 +93,7 @@ internal sealed record NodeUnderCheck
     {
         var usual = Flavor.Paths;
         var here = usual with { Config = usual.Config is null ? null : ConfigFile, Hosts = usual.Hosts is null ? null : HostsDirectory };
-        return (Flavor with { Paths = here }).StepFor(finding);
+        return Nodeadm.StepFor(Host, Flavor with { Paths = here }, finding);
     }
 
     /// <summary>A finding with what to do about it here, and what to paste into a configuration of this version.</summary>
