@@ -5,10 +5,24 @@ using Peili.TestSupport.Files;
 
 namespace Peili.Chart.Tests;
 
-/// <summary><c>make publish</c> refuses archives of different builds, before it asks a registry.</summary>
+/// <summary><c>make publish</c> refuses archives of different builds, and tells the refusals of registries apart.</summary>
 [Tier(Tier.E2E)]
 public sealed class PublishRefusalTests : IDisposable
 {
+    /// <summary>Fails each read with READ_ERROR, and each push to a path that has DENIED_PATH. It lists the other pushes.</summary>
+    private const string FakeSkopeo = """
+        #!/bin/sh
+        for target; do :; done
+        case "$* " in
+            *" inspect "*) echo "$READ_ERROR" >&2; exit 1 ;;
+            *"$DENIED_PATH"*) echo "denied: requested access to the resource is denied" >&2; exit 1 ;;
+        esac
+        echo "$target" >>"${0%/*}/pushed"
+
+        """;
+
+    private const string Hidden = "unauthorized: access to the requested resource is not authorized";
+
     private static readonly string s_version = typeof(PublishRefusalTests).Assembly.GetName().Version!.ToString(3);
 
     private readonly TestDirectory _dist = new();
@@ -32,6 +46,43 @@ public sealed class PublishRefusalTests : IDisposable
 
         result.Error.ShouldContain(message);
         result.ExitCode.ShouldBe(65);
+    }
+
+    [Theory]
+    [InlineData("registry.example/team", Hidden, "registry.example/team/charts/peili")]
+    [InlineData("registry.example/team", "repository name not known to registry", "registry.example/team/charts/peili")]
+    [InlineData("docker.io/team", "requested access to the resource is denied", "registry-1.docker.io/team/peili")]
+    public async Task First_publish_works_however_a_missing_repository_is_reported(string registry, string error, string chart)
+    {
+        var result = await PublishAsync($"REGISTRY={registry}", $"READ_ERROR={error}", "DENIED_PATH=docker.io/team/charts");
+
+        result.OutputOrThrow("publish").ShouldContain($"\nhelm install peili oci://{chart} ");
+        File.ReadAllLines(_dist.PathOf("pushed")).Length.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData("received unexpected HTTP status: 503 Service Unavailable", "/none", "cannot tell whether")]
+    [InlineData("x509: certificate signed by unknown authority", "/none", "cannot tell whether")]
+    [InlineData(Hidden, "/team/", "skopeo login")]
+    [InlineData(Hidden, "/charts/", "FLAT=yes")]
+    public async Task Failure_gets_the_advice_that_helps(string error, string deniedPath, string advice)
+    {
+        var result = await PublishAsync("REGISTRY=registry.example/team", $"READ_ERROR={error}", $"DENIED_PATH={deniedPath}");
+
+        result.Error.ShouldContain(advice);
+        result.ExitCode.ShouldBe(69);
+    }
+
+    private async Task<CommandResult> PublishAsync(params string[] settings)
+    {
+        await WritePluginAsync("amd64", "amd64", s_version, ["peili-agent", "peili-operator"], seed: 1);
+        var chart = _dist.PathOf($"peili-{s_version}.tgz");
+        string[] pack = ["-czf", chart, "-C", Checkout.PathOf("config"), "--transform=s/^chart/peili/", "chart"];
+        (await Command.RunAsync("tar", pack, "", Cancellation)).OutputOrThrow("tar");
+        File.SetUnixFileMode(_dist.Write("skopeo", FakeSkopeo), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var path = $"PATH={_dist.Path}:{Environment.GetEnvironmentVariable("PATH")}";
+        string[] command = [path, $"DIST={_dist.Path}", .. settings, Checkout.PathOf("scripts", "release", "publish")];
+        return await Command.RunAsync("env", command, "", Cancellation);
     }
 
     private async Task WritePluginAsync(string machine, string architecture, string tag, string[] programs, int seed)
