@@ -74,13 +74,15 @@ jobs:
         dotnet-version: 11.0.x
     - name: Build the kubectl plugin
       run: |
+        . scripts/release/manual-files
         mkdir dist
         for target in arm64:osx-arm64 amd64:osx-x64; do
           folder=artifacts/bin/${target#*:}
           dotnet publish kubectl-peili/Peili.Kubectl --configuration Release --runtime "${target#*:}" --output "$folder"
           scripts/build/describe-program Peili.Kubectl "${target#*:}" "$folder"
           COPYFILE_DISABLE=1 tar -czf "dist/kubectl-peili-$VERSION-darwin-${target%:*}.tar.gz" -C "$folder" \
-            kubectl-peili kubectl_complete-peili kubectl-peili.cdx.json kubectl-peili.deps.json LICENSE THIRD-PARTY-NOTICES
+            kubectl-peili kubectl_complete-peili kubectl-peili.cdx.json kubectl-peili.deps.json LICENSE THIRD-PARTY-NOTICES \
+            -C "$PWD" "${manual[@]}"
         done
     - run: artifacts/bin/osx-arm64/kubectl-peili --help
     - uses: actions/upload-artifact@v7
