@@ -10,7 +10,9 @@ spec:
   releaseName: peili
   targetNamespace: peili-system
   storageNamespace: peili-system # the Job that uninstalls looks for Helm's record there
-  install: {createNamespace: true}
+  # Flux retries nothing by default. These retries keep the release, so the agents go on running.
+  install: {createNamespace: true, strategy: {name: RetryOnFailure}}
+  upgrade: {strategy: {name: RetryOnFailure}}
   driftDetection: {mode: enabled}
   values:
     metrics: # needs the Prometheus Operator; remove it if you have none

@@ -5,7 +5,7 @@ metadata:
   namespace: flux-system
 spec:
   interval: 1h
-  url: oci://registry.example/team/charts/peili # make publish REGISTRY=registry.example/team
+  url: oci://registry.example/team/charts/peili # as make publish prints it
   ref: {tag: 0.10.0}
   layerSelector:
     mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
