@@ -59,7 +59,10 @@ internal sealed class PortForward : IAsyncDisposable
     /// <exception cref="AgentException">kubectl is not there, or refused, or did not begin in time.</exception>
     public static async Task<PortForward> OpenAsync(Installation installation, string pod, int port, CancellationToken cancellationToken)
     {
-        using var login = await KubectlLogin.CreateAsync(installation.Configuration, cancellationToken);
+        // A list of allowed credential plugins has the user's own, and not the shell that passes a login on.
+        using var login = Kuberc.RestrictsPlugins(Kuberc.Location)
+            ? null
+            : await KubectlLogin.CreateAsync(installation.Configuration, cancellationToken);
         string[] arguments =
         [
             .. login is null ? installation.KubectlArguments : ["--kubeconfig", login.KubeConfigPath],
