@@ -47,7 +47,9 @@ internal sealed class PipePod : IAsyncDisposable
             try
             {
                 await pod.CreateAsync(manifest, cancellationToken);
-                isRunning = candidate is not null && await pod.WaitUntilRunningAsync(cancellationToken);
+
+                // The placeholder never runs. Its sandbox does, and only from then on can kubelet list the sandbox image.
+                isRunning = await pod.WaitUntilRunningAsync(cancellationToken);
                 if (isRunning)
                 {
                     return pod;
