@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build package publish programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench soak simulate fuzz format check-format clean
+.PHONY: help setup build package publish programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-k3s test-all audit demo bench soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
 .PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites _run-bench
 
@@ -121,6 +121,9 @@ test: ## Build, and run the short tests that need neither root nor system packag
 
 test-e2e: ## Set up, and run the long and the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*"; SHARD=1/4 runs a quarter)
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test-e2e,$(MAKE) --no-print-directory _test-e2e-here)
+
+test-k3s: ## Run the Testcontainers tests on real k3s; needs only Docker and the internet (ARGS="-method *Loaded*")
+	@set -f && scripts/demo/demo-docker --tests $(ARGS)
 
 test-all: export PEILI_TEST_ALL := 1
 test-all: export PEILI_TEST_BOTH := 1

@@ -70,14 +70,14 @@ jobs:
         name: logs-long-${{ matrix.shard }}
         path: artifacts/test-logs
 
-  # All tests on Debian's containerd, and the pull tests once more on containerd's long-term and newest release.
+  # All tests on Debian's containerd, and the pull tests once more on the containerd of EKS and Talos, and on its long-term and newest release.
   all:
     needs: short
     if: needs.short.outputs.all == 'true'
     strategy:
       fail-fast: false
       matrix:
-        containerd: [debian, "2.3", "2.4"] # https://containerd.io/releases/
+        containerd: [debian, "2.2", "2.3", "2.4"] # https://containerd.io/releases/
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -164,21 +164,7 @@ jobs:
     timeout-minutes: 45
     steps:
     - uses: actions/checkout@v7
-    - uses: actions/setup-dotnet@v6
-      with:
-        dotnet-version: 11.0.x
-    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang docker-registry lld zlib1g-dev
-    - name: Pull the images of k3s and the registry
-      shell: bash
-      run: grep --only-matching 'docker\.io/[^"]*' tests/tools/Peili.Demo.K3s/K3sImages.cs | xargs --max-args=1 docker pull
-    - run: make programs
-    - shell: bash
-      run: dotnet run --project tests/system/Peili.K3s.Tests --configuration Release -- -failSkips 2>&1 | tee artifacts/k3s.log
-    - uses: actions/upload-artifact@v7
-      if: ${{ !cancelled() }}
-      with:
-        name: logs-k3s
-        path: artifacts/k3s.log
+    - run: make test-k3s
 
   demo:
     needs: short

@@ -86,7 +86,8 @@ internal sealed class DockerEngine : IAsyncDisposable
         string[] sockets = named is { Length: > 0 } ? [new Uri(named).LocalPath] :
         [
             "/var/run/docker.sock",
-            $"{Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)}/.docker/run/docker.sock", // Docker Desktop
+            $"{Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)}/.docker/run/docker.sock", // Docker Desktop for Mac
+            $"{Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)}/.docker/desktop/docker.sock", // and for Linux
             $"{Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR")}/docker.sock", // without root
             "/run/podman/podman.sock",
         ];

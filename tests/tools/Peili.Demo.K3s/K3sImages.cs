@@ -12,7 +12,7 @@ namespace Peili.Demo.K3s;
 internal sealed class K3sImages : IAsyncDisposable
 {
     /// <summary>k3s' image.</summary>
-    internal const string K3s = "docker.io/rancher/k3s:v1.33.1-k3s1";
+    internal const string K3s = "docker.io/rancher/k3s:v1.34.3-k3s1";
 
     /// <summary>The registry's image.</summary>
     internal const string Registry = "docker.io/library/registry:2";

@@ -52,6 +52,7 @@ internal static class K3sPlugin
     internal static async Task<string> LoadAsync(
         this K3sCluster cluster, ImageRecipe recipe, string name, CancellationToken cancellationToken)
     {
+        await cluster.AllowLoadsAsync(cancellationToken);
         var folder = Directory.CreateTempSubdirectory("peili-demo-");
         try
         {
