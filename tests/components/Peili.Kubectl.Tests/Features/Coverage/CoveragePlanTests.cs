@@ -164,6 +164,18 @@ public sealed class CoveragePlanTests
         text.ToString().ShouldContain($"web@sha256:{new string('a', digits)} ");
     }
 
+    [Fact]
+    public void A_narrow_terminal_gets_whole_names()
+    {
+        const string image = "registry.corp.example/payments/invoicing-service:2026.11.3";
+        var report = Evaluate(s_web with { Name = "invoicing", Images = [new ImageUse("web", image)] }, s_nodes);
+        var text = new TextReport(color: false, width: 80);
+
+        CoverageTable.Write(text, report, hidesSafe: false);
+
+        text.ToString().ShouldMatch($@"WORKLOAD +\w+/invoicing\nIMAGE +{image}\n");
+    }
+
     [Theory]
     [InlineData("a b", "Safe")]
     [InlineData("a b cordoned", "Safe")]
