@@ -34,7 +34,11 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
             Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
         Own("agentImage.tag", "Tag of the image. Defaults to the appVersion of the chart.", Schemas.Text(), ""),
         Own("agentImage.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
-        Own("imagePullSecrets", "Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.", Schemas.List, new JsonArray()),
+        Own(
+            "imagePullSecrets",
+            "Secrets in the release's namespace for pulling the images of operator and agents, such as `[{name: login}]`.",
+            Schemas.List,
+            new JsonArray()),
         Own("logLevel", "Log level of the operator. Defaults to Information.", Schemas.OneOf("", "Debug", "Information", "Warning", "Error"), ""),
         Own("logFormat", "Log format of the operator. Defaults to logfmt.", Schemas.OneOf("", "logfmt", "json"), ""),
         Own("startupTaint",

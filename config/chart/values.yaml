@@ -27,7 +27,7 @@ agentImage:
   # Digest of the image, such as sha256:.... Can be combined with the tag.
   digest: ""
 
-# Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.
+# Secrets in the release's namespace for pulling the images of operator and agents, such as `[{name: login}]`.
 imagePullSecrets: []
 
 # Log level of the operator. Defaults to Information.

@@ -39,6 +39,10 @@ spec:
       description: >-
         Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.
       jsonPath: ".status.nodes.needsConfiguration"
+    - name: Mode
+      type: string
+      description: "Whether the agents mirror, or only report."
+      jsonPath: ".spec.mode"
     - name: Unsupported
       type: integer
       description: "Number of nodes that cannot pull from peers."
@@ -728,7 +732,7 @@ spec:
                         must be the name of an object: lower-case letters, digits, dashes and dots, with a letter or digit first and last
                   imagePullSecrets:
                     description: >-
-                      Secrets in the operator's namespace for pulling the agents' image. At most 16.
+                      Secrets in the operator's namespace for pulling the agents' image. If empty, the operator's own. At most 16.
                     type: array
                     maxItems: 16
                     x-kubernetes-list-type: map

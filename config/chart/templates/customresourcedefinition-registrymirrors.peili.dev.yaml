@@ -50,6 +50,10 @@ spec:
       description: >-
         Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.
       jsonPath: ".status.nodes.needsConfiguration"
+    - name: Mode
+      type: string
+      description: "Whether the agents mirror, or only report."
+      jsonPath: ".spec.mode"
     - name: Unsupported
       type: integer
       description: "Number of nodes that cannot pull from peers."
@@ -739,7 +743,7 @@ spec:
                         must be the name of an object: lower-case letters, digits, dashes and dots, with a letter or digit first and last
                   imagePullSecrets:
                     description: >-
-                      Secrets in the operator's namespace for pulling the agents' image. At most 16.
+                      Secrets in the operator's namespace for pulling the agents' image. If empty, the operator's own. At most 16.
                     type: array
                     maxItems: 16
                     x-kubernetes-list-type: map
@@ -1579,6 +1583,10 @@ spec:
       description: >-
         Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.
       jsonPath: ".status.nodes.needsConfiguration"
+    - name: Mode
+      type: string
+      description: "Whether the agents mirror, or only report."
+      jsonPath: ".spec.mode"
     - name: Unsupported
       type: integer
       description: "Number of nodes that cannot pull from peers."
@@ -2137,7 +2145,7 @@ spec:
                     pattern: "^$|^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                   imagePullSecrets:
                     description: >-
-                      Secrets in the operator's namespace for pulling the agents' image. At most 16.
+                      Secrets in the operator's namespace for pulling the agents' image. If empty, the operator's own. At most 16.
                     type: array
                     maxItems: 16
                     x-kubernetes-list-type: map

@@ -37,7 +37,7 @@ public sealed record AgentSpec
     [Pattern("^$|" + Patterns.ObjectName, Patterns.ObjectNameMessage)]
     public string PriorityClassName { get; init => field = value ?? ""; } = "";
 
-    /// <summary>Secrets in the operator's namespace for pulling the agents' image. At most 16.</summary>
+    /// <summary>Secrets in the operator's namespace for pulling the agents' image. If empty, the operator's own. At most 16.</summary>
     [Items(16, Keys = ["name"])]
     public IReadOnlyList<LocalObjectReference> ImagePullSecrets { get; init => field = value ?? []; } = [];
 

@@ -17,6 +17,7 @@ namespace Peili.Crds;
 [PrinterColumn("Nodes", ".status.nodes.selected", Type = "integer", Description = "Number of selected nodes.")]
 [PrinterColumn("Compatible", ".status.nodes.compatible", Type = "integer", Description = "Number of nodes that can pull from peers.")]
 [PrinterColumn("Needs-Config", ".status.nodes.needsConfiguration", Type = "integer", Description = "Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.")]
+[PrinterColumn("Mode", ".spec.mode", Description = "Whether the agents mirror, or only report.")]
 [PrinterColumn("Unsupported", ".status.nodes.unsupported", Type = "integer", Wide = true, Description = "Number of nodes that cannot pull from peers.")]
 [PrinterColumn("Paused", """.metadata.annotations.peili\.dev/paused""", Wide = true, Description = "Value of the annotation peili.dev/paused.")]
 [PrinterColumn("Message", """.status.conditions[?(@.type=="Ready")].message""", Wide = true, Description = "Message of the condition Ready.")]

@@ -39,6 +39,10 @@ spec:
       description: >-
         Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.
       jsonPath: ".status.nodes.needsConfiguration"
+    - name: Mode
+      type: string
+      description: "Whether the agents mirror, or only report."
+      jsonPath: ".spec.mode"
     - name: Unsupported
       type: integer
       description: "Number of nodes that cannot pull from peers."
@@ -597,7 +601,7 @@ spec:
                     pattern: "^$|^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                   imagePullSecrets:
                     description: >-
-                      Secrets in the operator's namespace for pulling the agents' image. At most 16.
+                      Secrets in the operator's namespace for pulling the agents' image. If empty, the operator's own. At most 16.
                     type: array
                     maxItems: 16
                     x-kubernetes-list-type: map

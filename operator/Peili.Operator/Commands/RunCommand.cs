@@ -141,6 +141,7 @@ internal static class RunCommand
             Namespace = parsed.GetValue(s_namespace) ?? Variable("POD_NAMESPACE") ?? "peili-system",
             AgentImage = parsed.GetValue(s_agentImage) ?? Variable("PEILI_AGENT_IMAGE")
                 ?? throw new IOException("--agent-image or PEILI_AGENT_IMAGE is required"),
+            PodName = Variable("POD_NAME"),
             Identity = $"{Variable("POD_NAME") ?? Environment.MachineName}_{Guid.NewGuid():N}",
             ProbeAddress = parsed.GetRequiredValue(s_probeAddress),
             PageAddress = parsed.GetValue(s_noPage) ? null : parsed.GetRequiredValue(s_pageAddress),

@@ -18,6 +18,9 @@ internal sealed record OperatorOptions
     /// <summary>Who this replica is.</summary>
     public required string Identity { get; init; }
 
+    /// <summary>The name of this replica's pod; null outside of one.</summary>
+    public string? PodName { get; init; }
+
     /// <summary>Listener of the probes.</summary>
     public required IPEndPoint ProbeAddress { get; init; }
 

@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Mirror.Budget;
 using Peili.Operator.Mirror.Installation;
@@ -23,6 +24,7 @@ internal static class MirrorServices
 
         services.AddSingleton<Remediation>();
         services.AddSingleton<MissingPods>();
+        services.AddSingleton<OperatorPullSecrets>();
         services.AddSingleton<MirrorAgents>();
         services.AddSingleton<MirrorDefinition>();
         services.AddSingleton<ServeMigration>();

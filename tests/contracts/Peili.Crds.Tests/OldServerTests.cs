@@ -87,11 +87,11 @@ public sealed class OldServerTests(Servers servers)
         await SetStatusAsync(kubectl, $"registrymirror/{name}", JsonSerializer.SerializeToNode(new RegistryMirror { Status = FullStatus.OfMirror }, CrdKinds.RegistryMirror.TypeInfo)!);
 
         (await TableAsync(kubectl, "registrymirror", name)).ShouldBe(
-            ["NAME|READY|NODES|COMPATIBLE|NEEDS-CONFIG|AGE", $"{name}|True|4|2|1|*"]);
+            ["NAME|READY|NODES|COMPATIBLE|NEEDS-CONFIG|MODE|AGE", $"{name}|True|4|2|1|Mirror|*"]);
         (await TableAsync(kubectl, "regmirror", name, "-o", "wide")).ShouldBe(
         [
-            "NAME|READY|NODES|COMPATIBLE|NEEDS-CONFIG|UNSUPPORTED|PAUSED|MESSAGE|AGE",
-            $"{name}|True|4|2|1|1|maintenance|3 of 3 nodes|*",
+            "NAME|READY|NODES|COMPATIBLE|NEEDS-CONFIG|MODE|UNSUPPORTED|PAUSED|MESSAGE|AGE",
+            $"{name}|True|4|2|1|Mirror|1|maintenance|3 of 3 nodes|*",
         ]);
         await kubectl.RunAsync("wait", "--for=condition=Ready", "--timeout=60s", $"registrymirror/{name}");
         (await kubectl.RunAsync("get", "peili", "-o", "name")).ShouldContain($"registrymirror.peili.dev/{name}");

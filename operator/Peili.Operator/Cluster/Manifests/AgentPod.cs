@@ -31,9 +31,15 @@ internal static class AgentPod
         Mark(pod, agent);
         var spec = pod["spec"]!.AsObject();
         spec["priorityClassName"] = agent.PriorityClassName.Length > 0 ? agent.PriorityClassName : PriorityClass;
-        if (agent.ImagePullSecrets.Count > 0)
+        SetDefaultPullSecrets(pod, agent.ImagePullSecrets);
+    }
+
+    /// <summary>Sets the pull secrets of a pod that has none yet.</summary>
+    public static void SetDefaultPullSecrets(JsonNode pod, IReadOnlyList<LocalObjectReference> secrets)
+    {
+        if (secrets.Count > 0)
         {
-            spec["imagePullSecrets"] = new JsonArray([.. agent.ImagePullSecrets.Select(secret => new JsonObject { ["name"] = secret.Name })]);
+            pod["spec"]!["imagePullSecrets"] ??= new JsonArray([.. secrets.Select(secret => new JsonObject { ["name"] = secret.Name })]);
         }
     }
 

@@ -15,7 +15,13 @@ namespace Peili.Operator.Mirror.Nodes;
 /// Restores containerd's hosts files on a node whose agent is gone or does not answer, by a pod that runs <c>peili-agent cleanup</c>. The node is marked with the flavor
 /// <see cref="Flavor"/> meanwhile, so that another leader goes on.
 /// </summary>
-internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, EventRecorder events, OperatorOptions options, TimeProvider time)
+internal sealed class NodeCleanup(
+    ClusterCache cache,
+    ClusterWriter writer,
+    EventRecorder events,
+    OperatorPullSecrets pullSecrets,
+    OperatorOptions options,
+    TimeProvider time)
 {
     /// <summary>The value of the flavor label of a node that is being cleaned up. No DaemonSet selects it.</summary>
     public const string Flavor = "cleanup";
@@ -47,6 +53,7 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
             {
                 string[] arguments = ["--state-path=/var/lib/peili", "--keep-configured"];
                 var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, arguments);
+                await pullSecrets.LendAsync(rendered, cancellationToken);
                 await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, owner), cancellationToken);
             }
             else if (pod?.LacksImage == true && image != options.AgentImage)

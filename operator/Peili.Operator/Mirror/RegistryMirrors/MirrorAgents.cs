@@ -16,7 +16,13 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// as by Argo CD, would remove the agents before they have restored their nodes.
 /// </summary>
 internal sealed class MirrorAgents(
-    ClusterCache cache, ClusterWriter writer, AppliedObjects applied, FlavorCatalog flavors, OperatorOptions options, TimeProvider time)
+    ClusterCache cache,
+    ClusterWriter writer,
+    AppliedObjects applied,
+    FlavorCatalog flavors,
+    OperatorPullSecrets pullSecrets,
+    OperatorOptions options,
+    TimeProvider time)
 {
     private readonly ObservedTemplates _templates = new();
 
@@ -106,6 +112,7 @@ internal sealed class MirrorAgents(
             var rendered = AgentDaemonSet.Render(
                 pass.Mirror, variant.Flavor, flavors.Unknown, pass.AgentImage, options.Namespace, configurationHash, pass.Bootstrap, hasPki,
                 variant.LacksResolvConf);
+            await pullSecrets.LendAsync(rendered["spec"]!["template"]!, token);
             if (keepsStateInPods)
             {
                 AgentDaemonSet.KeepStateInPod(rendered);

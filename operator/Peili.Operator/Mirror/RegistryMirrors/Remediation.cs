@@ -16,7 +16,13 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// its log, until somebody deletes it or its node is compatible; one that succeeded stays until its node is compatible; one that records
 /// a loss stays until somebody deletes it. A loss, a failed control plane or a third failure stops the series.
 /// </summary>
-internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, EventRecorder events, OperatorOptions options, TimeProvider time)
+internal sealed class Remediation(
+    ClusterCache cache,
+    ClusterWriter writer,
+    EventRecorder events,
+    OperatorPullSecrets pullSecrets,
+    OperatorOptions options,
+    TimeProvider time)
 {
     private const int FailuresThatStop = 3;
 
@@ -98,6 +104,7 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
 
         var defersRestart = DeferredRestart.IsNeeded(next.Node, next.Flavor, next.Status!.ContainerdVersion, cache.Nodes.Items.Values);
         var rendered = Render(mirror, next.Node, next.Flavor, image, defersRestart);
+        await pullSecrets.LendAsync(rendered, cancellationToken);
         await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, mirror.Spec.Agent), cancellationToken);
         var action = $"Editing the configuration of containerd {(defersRestart ? "without a restart" : "and restarting it")}";
         var cause = next.Status.Findings.ToPlan().Steps[0].Message;

@@ -21,6 +21,7 @@ internal sealed class DrainController(
     ClusterCache cache,
     ClusterWriter writer,
     AppliedObjects applied,
+    OperatorPullSecrets pullSecrets,
     ControllerQueue<DrainController> queue,
     AgentReports reports,
     AgentPoller poller,
@@ -77,6 +78,7 @@ internal sealed class DrainController(
         if (_missing.TryGetValue(node.Name, out var guard))
         {
             var pod = GuardPod.Render(guard, options.Namespace, options.AgentImage);
+            await pullSecrets.LendAsync(pod, cancellationToken);
             await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(pod, guard.Node.Mirror.Spec.Agent), cancellationToken);
         }
 
