@@ -383,6 +383,11 @@ spec:
                   Above 100 nodes, reading them from the agent adds a minute or more.
                 type: object
                 properties:
+                  since:
+                    description: "Start of the agent. Unset for agents of 0.9.0."
+                    type: string
+                    format: date-time
+                    maxLength: 64
                   fromPeers:
                     description: "Bytes that containerd received from other nodes."
                     type: string
@@ -876,6 +881,11 @@ spec:
                   Above 100 nodes, reading them from the agent adds a minute or more.
                 type: object
                 properties:
+                  since:
+                    description: "Start of the agent. Unset for agents of 0.9.0."
+                    type: string
+                    format: date-time
+                    maxLength: 64
                   fromPeers:
                     description: "Bytes that containerd received from other nodes."
                     type: string

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Peili.Crds.Schema;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Crds;
 
@@ -7,6 +8,10 @@ namespace Peili.Crds;
 public sealed record ByteCounters
 {
     private const JsonNumberHandling AsString = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.WriteAsString;
+
+    /// <summary>Start of the agent. Unset for agents of 0.9.0.</summary>
+    [JsonConverter(typeof(TimeConverter))]
+    public DateTimeOffset? Since { get; init; }
 
     /// <summary>Bytes that containerd received from other nodes.</summary>
     [Length(20)]

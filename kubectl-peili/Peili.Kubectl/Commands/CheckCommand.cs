@@ -81,7 +81,7 @@ internal static class CheckCommand
     {
         if (await installation.ReadMirrorsAsync(cancellationToken) is [])
         {
-            return new IOException($"there is no RegistryMirror, so no agent checks {name}. To create one: {Advice.CreateMirror}");
+            return new IOException($"there is no RegistryMirror, so no agent checks {name}. kubectl peili status shows how to create one");
         }
 
         return new IOException(

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.Playwright;
 using Peili.Crds;
+using Peili.Kubernetes.Models;
 using Peili.Operator.Features.Page;
 using Peili.Operator.Mirror.RegistryMirrors;
 using Peili.Page.Tests.Support;
@@ -88,6 +89,27 @@ public sealed class ClusterPageTests(Browser browser)
         await visit["#nodes-map button"].PressAsync("Enter");
         await visit.SeesAsync("#details[open] #details-body", "RateLimited: 429");
         visit.Faults.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("True", "Mirroring", "Working")]
+    [InlineData("Unknown", "Unreachable", "Not all nodes mirror")]
+    [InlineData("False", "NoPeers", "Not all nodes mirror")]
+    public async Task Banner_says_working_only_if_every_node_mirrors(string ready, string reason, string title)
+    {
+        var view = ClusterScene.Cluster(1);
+        var (mirror, node) = (view.Mirrors.Single(), view.Statuses.Single());
+        var rolledOut = new Condition { Type = "Ready", Status = "True", Reason = "RolledOut" };
+        view = view with
+        {
+            Mirrors = [mirror with { Status = mirror.Status! with { Conditions = [rolledOut] } }],
+            Statuses = [node with { Status = node.Status! with { Conditions = [rolledOut with { Status = ready, Reason = reason }] } }],
+        };
+        await using var cluster = await ClusterScene.StartAsync(() => view);
+
+        await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
+
+        await visit.SeesAsync("#verdict", title);
     }
 
     [Fact]

@@ -50,6 +50,8 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>What it has got from peers since it started, in bytes.</summary>
     public long FromPeers { get; set; } = 1000;
 
+    public DateTimeOffset StartedAt { get; set; } = DateTimeOffset.FromUnixTimeSeconds(1_700_000_000);
+
     /// <summary>What it answers differently from the agents of this version; null for nothing.</summary>
     public Action<StatusReply>? Differs { get; set; }
 
@@ -198,7 +200,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
-            Bytes = new Bytes { Start = 1, FromPeers = FromPeers, FromUpstream = 7_654_321 },
+            Bytes = new Bytes { Start = 1, Since = StartedAt.ToUnixTimeMilliseconds(), FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
         reply.Bytes.Registries.Add(new RegistryBytes { Host = "docker.io", Peer = FromPeers, Upstream = reply.Bytes.FromUpstream });
         if (NodeAddress is { } nodeAddress)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Crds;
+using Peili.Kubernetes.Models;
 
 namespace Peili.Kubectl.Common.Api;
 
@@ -11,9 +12,14 @@ internal static class HelmAdvice
     /// <summary>The chart writes it also where no release exists, as under Argo CD.</summary>
     private const string ValuesAnnotation = "peili.dev/helm-values";
 
+    /// <summary>A RegistryMirror from kubectl would make each upgrade fail whose values name it.</summary>
+    public const string CreateMirror = "Set registryMirrors.default.mode to Mirror in your Helm values, and run helm upgrade with them. "
+        + "Without a values file, repeat your helm install as helm upgrade, and add --set registryMirrors.default.mode=Mirror";
+
+    public static bool IsReleased(ApiObject item) => item.Metadata.Annotations?.ContainsKey(ReleaseAnnotation) == true;
+
     public static bool IsManaged(RegistryMirror mirror) =>
-        mirror.Metadata.Annotations is { } annotations
-        && (annotations.ContainsKey(ReleaseAnnotation) || annotations.ContainsKey(ValuesAnnotation));
+        IsReleased(mirror) || mirror.Metadata.Annotations?.ContainsKey(ValuesAnnotation) == true;
 
     /// <summary>Returns true if the values name the prefixes of loaded images, or if an older chart has not recorded them.</summary>
     public static bool MayResetPrefixes(RegistryMirror mirror)

@@ -31,7 +31,17 @@ internal sealed record OperatorOverview(
     {
         IsRolloutStuck = Troubles.Count > 0 && deployment?.Status is { } status && status.UpdatedReplicas < status.Replicas;
         LostNodes = FindLostNodes(pods ?? []);
+        IsFromHelm = deployment is not null && HelmAdvice.IsReleased(deployment);
+        LacksImage = pods?.Any(PodStartup.CannotPull) == true;
     }
+
+    /// <summary>True if a Helm release has installed it.</summary>
+    [JsonIgnore]
+    public bool IsFromHelm { get; init; }
+
+    /// <summary>True if a pod of it cannot pull its image.</summary>
+    [JsonIgnore]
+    public bool LacksImage { get; init; }
 
     /// <summary>The nodes that have a pod of the operator, and are not ready.</summary>
     [JsonIgnore]

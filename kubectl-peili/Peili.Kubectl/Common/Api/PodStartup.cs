@@ -32,6 +32,9 @@ internal static class PodStartup
         return awaitsCopy || pod.IsReady || pod.Metadata.DeletionTimestamp is not null ? null : pod.Trouble;
     }
 
+    /// <summary>Returns true if kubelet fails to pull the pod's image from a registry.</summary>
+    public static bool CannotPull(Pod pod) => pod.LacksImage && FaultOf(pod) is not null;
+
     public static DateTimeOffset? RunningSince(Pod pod) =>
         pod.Status?.ContainerStatuses?.Max(container => container.State?.Running?.StartedAt);
 }

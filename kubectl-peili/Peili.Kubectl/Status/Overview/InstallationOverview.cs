@@ -38,12 +38,19 @@ internal sealed record InstallationOverview(
             Mirrors: installation.ReadMirrorsAsync(cancellationToken),
             ImageSets: installation.ReadImageSetsAsync(cancellationToken),
             Nodes: installation.ReadNodesAsync(cancellationToken),
+            Ended: SavedOverview.ReadEndedAsync(installation, cancellationToken),
             Deployment: installation.ReadDeploymentAsync(cancellationToken),
             Lease: installation.ReadLeaseAsync(cancellationToken),
             OperatorPods: installation.ReadOperatorPodsAsync(cancellationToken),
             AgentPods: installation.ReadAgentPodsAsync(cancellationToken));
-        await Task.WhenAll(reading.Mirrors, reading.ImageSets, reading.Nodes, reading.Deployment, reading.Lease, reading.OperatorPods, reading.AgentPods).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task[] all =
+        [
+            reading.Mirrors, reading.ImageSets, reading.Nodes, reading.Ended, reading.Deployment, reading.Lease, reading.OperatorPods,
+            reading.AgentPods,
+        ];
+        await Task.WhenAll(all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (mirrors, nodes) = (await reading.Mirrors, await reading.Nodes);
+        var ended = await Allowed.OrNullAsync(reading.Ended, "the savings", []); // their line says what it counts
         var deployment = await Allowed.OrNullAsync(reading.Deployment, "the operator's Deployment", unread);
         var lease = await Allowed.OrNullAsync(reading.Lease, "the operator's Lease", unread);
         var operatorPods = await Allowed.OrNullAsync(reading.OperatorPods, "the operator's pods", unread);
@@ -78,7 +85,7 @@ internal sealed record InstallationOverview(
                     .Select(group => new NodesOverview(group.Key.Flavor, group.Key.Verdict, group.Count(), group.Count(NodeRow.IsReady)))
                     .OrderByDescending(group => group.Nodes).ThenBy(group => group.Flavor, StringComparer.Ordinal),
             ],
-            SavedOverview.Of(nodes),
+            SavedOverview.Of(nodes, ended),
             [
                 .. heldNodes,
                 .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, ofFeatures, nodes, now, agentPods),

@@ -22,7 +22,7 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
             Cause: CauseOf(node),
             Steps: NodeRow.StepsOf(node),
             Offer: RemediationOffer.For(node, mirrors),
-            TurnOn: AdviseTurningOn(node)));
+            InspectingMirror: AdviseTurningOn(node) is null ? null : node.Status?.Mirror));
         foreach (var group in groups.OrderByDescending(group => group.Count()))
         {
             yield return Describe([.. group], group.Key.Offer);
@@ -73,6 +73,12 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
             return new(false, $"{subject} not support mirroring{names}.{message}", "");
         }
 
+        if (startup.PodsOf(first).FirstOrDefault(PodStartup.CannotPull) is { } unpulled)
+        {
+            var text = $"{subject} not mirror{names}, because pod {unpulled.Key.Name} cannot pull its image. {unpulled.Trouble}";
+            return new(true, text, PullAdvice.ForAgents(startup.MirrorOf(first), inNamespace));
+        }
+
         // Beside k3s' embedded registry, the agent serves pulls all the same.
         var state = reason == nameof(Flavors.Finding.EmbeddedRegistry) ? "mirror, but beside another mirror" : "not mirror";
         var fault = $"{subject} {state}{names}, {reason}.{message}";
@@ -101,7 +107,11 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
         if (AdviseTurningOn(nodes[0]) is { } turnOn)
         {
             var state = NodeRow.IsInspected(nodes[0]) ? "Ready to mirror" : "No verdict yet";
-            return new(false, $"The agents only report, because the mode is Inspect. {state}: {NamesOf(nodes)}.", turnOn);
+            string[] mirroring = [.. mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror).Select(mirror => mirror.Key.Name)];
+            var mode = mirroring.Length == 0
+                ? "The agents only report, because the mode is Inspect."
+                : $"RegistryMirror {nodes[0].Status!.Mirror} has the mode Inspect, but these mirror: {NameList.Join(mirroring, MaxNames)}.";
+            return new(false, $"{mode} {state}: {NamesOf(nodes)}.", turnOn);
         }
 
         var text = $"The mode Mirror has not reached {NamesOf(nodes)} yet.";

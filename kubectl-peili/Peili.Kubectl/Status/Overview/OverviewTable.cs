@@ -91,8 +91,9 @@ internal static class OverviewTable
     {
         var maxAge = CounterLag.MaxAge(overview.Nodes.Sum(group => group.Nodes));
         var age = isOutdated ? "not updated without an operator" : $"up to {Age.Of(maxAge)} old";
+        var since = overview.Saved.Since?.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
         return $"{ByteCount.Format(overview.Saved.FromPeers)} from other nodes instead of upstream; "
-            + $"{ByteCount.Format(overview.Saved.FromLocal)} from the nodes' own stores (since each agent's start, {age})";
+            + $"{ByteCount.Format(overview.Saved.FromLocal)} from the nodes' own stores (since {since ?? "each agent's start"}, {age})";
     }
 
     private static Cell MirroringOf(NodesOverview group) =>

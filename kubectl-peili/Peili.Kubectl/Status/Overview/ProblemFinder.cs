@@ -21,7 +21,7 @@ internal static class ProblemFinder
     {
         var isJoining = nodes.ToLookup(node => JoiningNodes.Contains(node, mirrors, now));
         var ofNodes = new NodeProblems(inNamespace, mirrors, new AgentStartup(mirrors, agentPods, now));
-        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, now),
+        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, @operator, now),
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. RefusedImages.Note(nodes),
             .. features.SelectMany(feature => feature.Problems),
@@ -45,6 +45,16 @@ internal static class ProblemFinder
                 true,
                 $"There is no operator in namespace {inNamespace}, so this status is outdated.",
                 $"Set --namespace to the namespace of the installation, or install Peili ({Advice.Install}).");
+            yield break;
+        }
+
+        if (@operator.LacksImage)
+        {
+            var effect = lacksLeader ? ", so this status is outdated"
+                : @operator.IsRolloutStuck ? ", so the former version still runs"
+                : "";
+            var text = $"A pod of the operator cannot pull its image{effect}. {string.Join(". ", @operator.Troubles)}.";
+            yield return new(true, text, PullAdvice.ForOperator(@operator, inNamespace));
             yield break;
         }
 
@@ -87,11 +97,12 @@ internal static class ProblemFinder
         }
     }
 
-    private static IEnumerable<Problem> OfMirrors(IReadOnlyList<RegistryMirror> mirrors, DateTimeOffset now)
+    private static IEnumerable<Problem> OfMirrors(IReadOnlyList<RegistryMirror> mirrors, OperatorOverview @operator, DateTimeOffset now)
     {
         if (mirrors.Count == 0)
         {
-            yield return new(true, "There is no RegistryMirror: nothing is mirrored.", Advice.CreateMirror);
+            var create = @operator.IsFromHelm ? HelmAdvice.CreateMirror : Advice.CreateMirror;
+            yield return new(true, "There is no RegistryMirror: nothing is mirrored.", create);
         }
 
         var emptyPools = EmptyPools.Find(mirrors);
@@ -119,6 +130,10 @@ internal static class ProblemFinder
                 else if (condition.Reason != nameof(Verdict.NeedsConfiguration))
                 {
                     yield return new(true, $"{name}, {condition.Reason}: {condition.Message}", describe);
+                }
+                else if (RemedyHint.RestOf(condition.Message) is { } settings)
+                {
+                    yield return new(true, $"{name}: {settings}", describe);
                 }
             }
 

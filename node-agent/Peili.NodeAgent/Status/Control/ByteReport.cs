@@ -18,6 +18,7 @@ internal sealed class ByteReport(TransferStatistics transfers, IOverlayHost over
     private static readonly TimeSpan s_holdPerMember = TimeSpan.FromMilliseconds(100);
 
     private readonly ulong _start = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    private readonly long _since = time.GetUtcNow().ToUnixTimeMilliseconds();
     private RegistryBytes[] _counted = [];
     private long _lastTotal;
     private long _announcedTotal;
@@ -39,6 +40,7 @@ internal sealed class ByteReport(TransferStatistics transfers, IOverlayHost over
             FromLocal = transfers.LocalBytes,
             FromUpstream = transfers.Registries.Total(TransferSource.None),
             Start = _start,
+            Since = _since,
             Registries = { registries },
         };
         if (request.CountsBytes)

@@ -3,6 +3,7 @@ using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Mirror.Nodes;
 
 namespace Peili.Operator.Features.Page;
 
@@ -38,6 +39,7 @@ internal sealed record ClusterView(
 
     private static ByteCounters CountersOf(Bytes bytes) => new()
     {
+        Since = NodeStatusReport.StartOf(bytes),
         FromPeers = bytes.FromPeers,
         FromRelay = bytes.FromRelay,
         ToPeers = bytes.ToPeers,

@@ -15,17 +15,16 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
     private Dictionary<string, ByteCounters> _counters = new(StringComparer.Ordinal);
     private DateTimeOffset? _countsSince;
 
+    /// <summary>The sum of the agents that have ended.</summary>
+    public SavingsTotal Ended { get; set; } = SavingsTotal.None;
+
     /// <summary>How things stand.</summary>
     public SavingsReport Read()
     {
-        var nodes = Counters().Values;
+        var total = Ended.Add(read().Statuses);
         lock (_lock)
         {
-            return new SavingsReport(
-                nodes.Sum(node => node.FromPeers),
-                nodes.Sum(node => node.FromLocal),
-                nodes.Sum(node => node.FromUpstream ?? 0),
-                [.. Buckets()]);
+            return new SavingsReport(total.Since, total.FromPeers, total.FromLocal, total.FromUpstream, [.. Buckets()]);
         }
     }
 

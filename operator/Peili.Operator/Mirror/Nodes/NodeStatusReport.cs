@@ -39,6 +39,7 @@ internal static class NodeStatusReport
             Bytes = reply?.Bytes is { } bytes
                 ? new ByteCounters
                 {
+                    Since = StartOf(bytes),
                     FromPeers = Rounded(bytes.FromPeers),
                     FromRelay = Rounded(bytes.FromRelay),
                     ToPeers = Rounded(bytes.ToPeers),
@@ -51,6 +52,9 @@ internal static class NodeStatusReport
             Conditions = NodeConditions.Of(seen, verdict, findings, before?.Conditions, now),
         };
     }
+
+    /// <summary>In whole seconds, as a status stores it.</summary>
+    public static DateTimeOffset? StartOf(Bytes bytes) => bytes.Since == 0 ? null : DateTimeOffset.FromUnixTimeSeconds(bytes.Since / 1000);
 
     /// <summary>The same without counters and upstream registries, which are written less often.</summary>
     public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) => status with

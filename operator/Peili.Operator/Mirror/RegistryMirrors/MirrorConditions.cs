@@ -217,7 +217,7 @@ internal static class MirrorConditions
             .Select(node => node.Node.Name).ToArray();
         if (needing.Length > 0 && seen.Remediation?.Running is null)
         {
-            var message = $"containerd needs configuration on {Names.Of(needing)}. kubectl peili status has the remedy.";
+            var message = $"containerd needs configuration on {Names.Of(needing)}. {RemedyHint.Text}";
             return Make(Degraded, "True", nameof(Verdict.NeedsConfiguration), message);
         }
 
@@ -242,9 +242,7 @@ internal static class MirrorConditions
 
         if (degraded.Status == "True")
         {
-            // For NeedsConfiguration, kubectl peili status prints the nodes' remedies in place of this message.
-            var isHidden = degraded.Reason == MirrorReasons.NeedsConfiguration && seen.OtherPools.LostProtection.Count > 0;
-            return Make(Degraded, "True", isHidden ? MirrorReasons.IneffectiveSetting : degraded.Reason, $"{degraded.Message} {message}");
+            return Make(Degraded, "True", degraded.Reason, $"{degraded.Message} {message}");
         }
 
         if (ineffective.Length > 0)

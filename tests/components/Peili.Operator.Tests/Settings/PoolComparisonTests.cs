@@ -96,8 +96,8 @@ public sealed class PoolComparisonTests
 
         var degraded = DegradedOf("{}", Refuse, node);
 
-        degraded.Reason.ShouldBe("IneffectiveSetting");
-        degraded.Message.ShouldMatch("containerd needs configuration.*spec.privateImages");
+        degraded.Reason.ShouldBe("NeedsConfiguration");
+        RemedyHint.RestOf(degraded.Message).ShouldNotBeNull().ShouldContain("spec.privateImages");
     }
 
     [Fact]

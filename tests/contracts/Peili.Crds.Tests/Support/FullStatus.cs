@@ -51,7 +51,15 @@ internal static class FullStatus
             ChecksCgroup = true,
         },
         Overlay = new OverlayStatus { Members = 3, Alive = 3, Suspect = 0, Digests = 812, Images = 96 },
-        Bytes = new ByteCounters { FromPeers = 1234567, FromRelay = 0, ToPeers = 999, FromLocal = 1L << 60, FromUpstream = 5 },
+        Bytes = new ByteCounters
+        {
+            Since = DateTimeOffset.UnixEpoch,
+            FromPeers = 1234567,
+            FromRelay = 0,
+            ToPeers = 999,
+            FromLocal = 1L << 60,
+            FromUpstream = 5,
+        },
         Grants = new GrantsStatus
         {
             Everybody = 3,

@@ -12,10 +12,12 @@ export function showSavings(savings) {
 
 function draw(savings) {
   const { fromPeers, fromLocal, fromUpstream, buckets } = savings;
+  const since = savings.since ? new Date(savings.since).toLocaleString() : 'no agent has run';
   const facts = drawFacts([
     [key('from-peers', 'From other nodes'), bytes(fromPeers), shareOfPulled(fromPeers, savings)],
     [key('from-local', 'From the node’s own store'), bytes(fromLocal), shareOfPulled(fromLocal, savings)],
     ['From upstream', bytes(fromUpstream), shareOfPulled(fromUpstream, savings)],
+    ['Counted since', since, ''],
   ], 'four');
   const highest = Math.max(...buckets.map(sum), 1);
   const total = buckets.reduce((all, bucket) => all + sum(bucket), 0);
