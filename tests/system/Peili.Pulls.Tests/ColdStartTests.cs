@@ -148,7 +148,10 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     [Fact]
     public async Task When_the_upstream_goes_off_in_the_middle_every_pull_ends_and_the_next_one_succeeds()
     {
-        await PrepareHerdAsync();
+        await PrepareAsync();
+
+        // At the usual rate, the download can end before a busy machine has stopped the registry.
+        await Upstream.Machine.LimitSendingAsync(SlowBits, Cancelled);
         var image = await LayersAsync(1);
         var pulls = Nodes.Cluster.Nodes.Select(node => node.Containerd.PullAsync(image.ByTag, s_patience, Cancelled)).ToArray();
         await WaitForAllAsync(image);
@@ -161,6 +164,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
         finally
         {
             Upstream.Refuse(false);
+            await Upstream.Machine.LimitSendingAsync(UpstreamBits, Cancelled);
             await Upstream.StartAsync(Cancelled);
         }
 
