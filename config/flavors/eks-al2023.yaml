@@ -33,10 +33,11 @@ podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs
 steps:
 # remediate writes this snippet to bootFile. No snippet has a version, because nodeadm would put that over the version of its template.
 - findings: [LayersDiscarded, ConfigPathList]
-  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Use the plugin names cri.v1 only if your user data has them already, whatever version config.toml has: they make nodeadm ignore your settings under grpc.v1.cri. Change both settings together, because containerd ignores the list once it no longer discards layers.{remediate}'
+  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Use the plugin names cri.v1 only if your user data has them already: they make nodeadm ignore your settings under grpc.v1.cri. Change both settings together, because containerd ignores the list once it no longer discards layers.{remediate}'
   snippets:
   - config: 2
     text: |
+      # For user data without the plugin names cri.v1, whatever version config.toml has.
       apiVersion: node.eks.aws/v1alpha1
       kind: NodeConfig
       spec:
@@ -48,6 +49,7 @@ steps:
               config_path = "{hosts}"
   - config: 3
     text: |
+      # Only for user data that has the plugin names cri.v1 already.
       apiVersion: node.eks.aws/v1alpha1
       kind: NodeConfig
       spec:

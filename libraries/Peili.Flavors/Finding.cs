@@ -136,4 +136,7 @@ public enum Finding
 
     /// <summary>The platform's settings name only the agent, although <c>upstreamFallback</c> is on. The verdict stays.</summary>
     FallbackMissing,
+
+    /// <summary>On EKS, a NodeConfig voids containerd's other settings at each boot. The verdict stays.</summary>
+    NodeConfigHarmful,
 }

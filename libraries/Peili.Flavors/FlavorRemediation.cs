@@ -15,6 +15,10 @@ public sealed record FlavorRemediation
     /// <summary>A file from which the system writes the configuration anew at each boot, and which therefore needs the remedy too; null elsewhere.</summary>
     public string? BootFile { get; init; }
 
+    /// <summary>The file beside <see cref="BootFile"/> for the number of unpacks; null without that.</summary>
+    public string? UnpackingBootFile => BootFile is null ? null
+        : $"{System.IO.Path.ChangeExtension(BootFile, null)}-unpacking{System.IO.Path.GetExtension(BootFile)}";
+
     /// <summary>The file in which that system has merged the settings of the last boot; null without <see cref="BootFile"/>.</summary>
     public string? BootSettings { get; init; }
 

@@ -74,6 +74,6 @@ internal static partial class CompatibilityPage
     [GeneratedRegex(@"^(\[|[\w-]+ = )", RegexOptions.ExplicitCapture, MostMilliseconds)]
     private static partial Regex Toml();
 
-    [GeneratedRegex(@"^[\w-]+:", RegexOptions.None, MostMilliseconds)]
+    [GeneratedRegex(@"^(?:#.*\n)?[\w-]+:", RegexOptions.None, MostMilliseconds)]
     private static partial Regex Yaml();
 }

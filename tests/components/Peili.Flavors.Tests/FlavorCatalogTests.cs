@@ -29,7 +29,7 @@ public sealed class FlavorCatalogTests
             Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.PinningUnsupported,
             Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused, Finding.ConfigurationUnmanaged,
             Finding.DropInOutdated, Finding.HostsDirectoryShared, Finding.HostsDirectoryReadOnly, Finding.JobFailing,
-            Finding.AgentStarved,
+            Finding.AgentStarved, Finding.NodeConfigHarmful,
         ];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {

@@ -23,6 +23,11 @@ internal static class SideFindings
             Reason = found.Reason,
         };
 
+    /// <summary>What breaks a node at its boot.</summary>
+    public static IEnumerable<Problem> OfBoots(IEnumerable<NodeMirrorStatus> nodes) =>
+        from found in Group(nodes, nameof(Finding.NodeConfigHarmful))
+        select new Problem(true, $"On {found.Names}, {found.Message}.", found.Remedy) { Reason = found.Reason };
+
     /// <summary>What leads pulls past the agent, or only to it.</summary>
     public static IEnumerable<Problem> OfPullRoutes(IEnumerable<NodeMirrorStatus> nodes) =>
         from found in Group(nodes, nameof(Finding.AgentBypassed), nameof(Finding.AgentStarved), nameof(Finding.FallbackMissing))

@@ -17,6 +17,7 @@ internal static class SideProblems
         .. OfFullDisks(nodes),
         .. SideFindings.OfFailingJobs(nodes),
         .. SideFindings.OfLeftoverHosts(nodes),
+        .. SideFindings.OfBoots(nodes),
         .. SideFindings.OfPullRoutes(nodes),
         .. UnsupportedAgents.Find(nodes),
     ];

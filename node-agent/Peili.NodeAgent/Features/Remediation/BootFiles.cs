@@ -15,37 +15,34 @@ internal sealed partial class BootFiles(HostRoot host, Flavor flavor)
     /// <summary>Returns true if an edit replaces a NodeConfig that has set version 3, which can void the owner's settings.</summary>
     public static bool ReplacesHarmfulFile(Flavor flavor, FileEdit edit) =>
         Path.GetDirectoryName(flavor.Remediation.BootFile) == Path.GetDirectoryName(edit.Path)
-        && IsHarmful(Encoding.UTF8.GetString(edit.Before ?? []));
+        && Nodeadm.SetsVersion3(Encoding.UTF8.GetString(edit.Before ?? []));
 
     /// <summary>Returns the edits that make a remedy last, and those that correct the files of an earlier one.</summary>
     /// <param name="needsMirroring">True if this remedy changes a setting that mirroring needs.</param>
     /// <param name="unpacks">The number of layers to unpack at once; null to keep that of an earlier remedy.</param>
     public List<FileEdit> Plan(bool needsMirroring, long? unpacks)
     {
-        if (flavor.Remediation.BootFile is not { } file)
+        if (flavor.Remediation is not { BootFile: { } file, UnpackingBootFile: { } unpackingFile })
         {
             return [];
         }
 
         List<FileEdit> edits = [];
-        var earlier = Read(file);
-        if (needsMirroring || IsHarmful(earlier))
+        var earlier = Nodeadm.ReadNodeConfig(host, file);
+        if (needsMirroring || Nodeadm.SetsVersion3(earlier))
         {
             edits.Add(Edit(file, MirroringText(needsMirroring ? "" : earlier)));
         }
 
-        var unpackingFile = $"{Path.ChangeExtension(file, null)}-unpacking{Path.GetExtension(file)}";
-        var earlierUnpacking = Read(unpackingFile);
+        var earlierUnpacking = Nodeadm.ReadNodeConfig(host, unpackingFile);
         var number = unpacks?.ToString(CultureInfo.InvariantCulture) ?? Unpacks().Match(earlierUnpacking).Value;
-        if (unpacks is not null || (IsHarmful(earlierUnpacking) && number.Length > 0))
+        if (unpacks is not null || (Nodeadm.SetsVersion3(earlierUnpacking) && number.Length > 0))
         {
             edits.Add(Edit(unpackingFile, Unpacks().Replace(SnippetOf(flavor, Finding.UnpackingInTurn), number)));
         }
 
         return edits.FindAll(edit => !edit.After.AsSpan().SequenceEqual(edit.Before));
     }
-
-    private static bool IsHarmful(string nodeConfig) => nodeConfig.Contains("version = 3", StringComparison.Ordinal);
 
     /// <summary>A file that is only corrected keeps its hosts folder.</summary>
     private string MirroringText(string earlier)
@@ -56,8 +53,6 @@ internal sealed partial class BootFiles(HostRoot host, Flavor flavor)
     }
 
     private string SnippetOf(Flavor here, Finding finding) => Nodeadm.StepFor(host, here, finding)!.Snippets.Single().Text;
-
-    private string Read(string path) => File.Exists(host.At(path)) ? File.ReadAllText(host.At(path)) : "";
 
     private FileEdit Edit(string path, string text) => FileEdit.Of(host, path, Encoding.UTF8.GetBytes(text));
 

@@ -46,6 +46,12 @@ internal static class NodeFolders
             yield return Path.GetDirectoryName(settings)!;
         }
 
+        // A file of an earlier remediation can harm the next boot.
+        if (flavor.Remediation.BootFile is { } bootFile && mode == MirrorMode.Mirror)
+        {
+            yield return Path.GetDirectoryName(bootFile)!;
+        }
+
         // The second folder of the default config_path.
         if (flavor.Paths.MoreHosts is { } hosts && mode == MirrorMode.Mirror)
         {

@@ -73,6 +73,19 @@ public sealed class FirstStepsTests
         Find(s_operator, [mirror], []).ShouldHaveSingleItem().What.ShouldBe("RegistryMirror default: No image matches dokcer.io.");
     }
 
+    [Fact]
+    public void Node_that_mirrors_but_breaks_at_its_boot_is_wrong()
+    {
+        var node = Node("default", "Mirroring");
+        var harmful = new NodeFinding { Reason = "NodeConfigHarmful", Severity = FindingSeverity.Information, Remedy = "Delete it." };
+        var ready = new Condition { Type = "Ready", Status = "True", Reason = "Mirroring" };
+        node = node with { Status = node.Status! with { Conditions = [ready], Findings = [harmful] } };
+
+        var problem = Find(s_operator, [Mirror("default")], [node]).ShouldHaveSingleItem();
+
+        (problem.IsWrong, problem.Next).ShouldBe((true, "Delete it."));
+    }
+
     private static IReadOnlyList<Problem> Find(
         OperatorOverview @operator, RegistryMirror[] mirrors, NodeMirrorStatus[] nodes, params Pod[] pods) =>
         ProblemFinder.Find("peili-system", @operator, [], mirrors, [], nodes, s_now, pods);

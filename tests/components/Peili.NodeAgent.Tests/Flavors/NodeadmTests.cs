@@ -104,8 +104,11 @@ public sealed class NodeadmTests
             await NodeadmStandIn.BootAsync(host, userData);
         }
 
+        IsCalledHarmful(host).ShouldBeTrue();
+
         Remediate(host, null);
         Plan(host, null).Edits.ShouldBeEmpty();
+        IsCalledHarmful(host).ShouldBe(hasBootedWithThem, "only a boot ends the harm of a boot");
         await NodeadmStandIn.BootAsync(host, userData);
 
         await ShouldWorkAsync(host, userData);
@@ -135,6 +138,7 @@ public sealed class NodeadmTests
     public async Task Version_3_alone_in_the_user_data_is_repaired()
     {
         using var host = await BootNewAsync("2.2.7", "version = 3\n");
+        IsCalledHarmful(host).ShouldBeTrue();
         host.Write(NodeadmStandIn.Config, "version = 3\n[plugins.'io.containerd.cri.v1.images']\ndiscard_unpacked_layers = true\n");
 
         Remediate(host, null);
@@ -174,7 +178,10 @@ public sealed class NodeadmTests
         runtimes.Find("runc", "options", "SystemdCgroup")!.ToString().ShouldBe("true");
         (runtimes.Find("gvisor") is not null).ShouldBe(userData.Contains("gvisor", StringComparison.Ordinal));
         host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
+        IsCalledHarmful(host).ShouldBeFalse();
     }
+
+    private static bool IsCalledHarmful(GoldenHost host) => host.Check().Findings.Any(found => found.Reason == Finding.NodeConfigHarmful);
 
     private static Plan Plan(GoldenHost host, int? unpacks) =>
         new Planner(host.Root, host.Flavor, NodeadmStandIn.Config, host.Flavor.Paths.Hosts!, host.Release!.Value)

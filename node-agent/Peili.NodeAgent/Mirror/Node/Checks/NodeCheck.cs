@@ -46,6 +46,7 @@ internal static class NodeCheck
 
         findings.AddRange(node.Daemon is { } daemon ? DaemonChecks.Find(node, daemon) : []);
         findings.AddRange(PlatformChecks.Find(node));
+        findings.AddRange(Nodeadm.Find(node.Host, node.Flavor.Remediation));
         if (node.Release is not { } release)
         {
             return (null, findings);

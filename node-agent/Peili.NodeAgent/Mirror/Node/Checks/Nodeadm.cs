@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.AgentApi.Reports.Checks;
 using Peili.Containerd;
 using Peili.Containerd.Toml;
 using Peili.Flavors;
@@ -30,27 +31,54 @@ internal static class Nodeadm
         return step with { Snippets = [.. step.Snippets.Where(snippet => snippet.Config == version)] };
     }
 
-    private static bool NeedsNewNames(TomlTable settings)
+    /// <summary>Finds the harm in the settings of the last boot, and in those that Peili's files add for the next one.</summary>
+    public static IEnumerable<NodeFinding> Find(HostRoot host, FlavorRemediation remediation)
     {
-        var plugins = settings.Find("plugins") as TomlTable ?? new TomlTable();
-        var images = plugins.Find(ImagesPlugin) as TomlTable;
-
-        // The merged settings include Peili's own file, which may have the wrong names.
-        if (plugins.ContainsKey(RuntimePlugin) || (images is not null && !HasOnlyPeilisSettings(images)))
+        if (remediation is not { BootSettings: { } settingsFile, BootFile: { } bootFile, UnpackingBootFile: { } unpackingFile })
         {
-            return true;
+            yield break;
         }
 
-        // Under version 3, the template of version 2 would be void.
-        return !HasOldSettings(plugins) && (images is not null || settings.Find("version")?.ToString() == "3");
+        var settings = ReadSettings(host.At(settingsFile));
+        var added = ReadNodeConfig(host, bootFile) + ReadNodeConfig(host, unpackingFile);
+        var isVersion3 = IsVersion3(settings) || SetsVersion3(added);
+        var hasNewNames = PluginOf(settings, ImagesPlugin) is not null || added.Contains(ImagesPlugin, StringComparison.Ordinal);
+        var isHarmful = HasOldSettings(settings) ? isVersion3 || hasNewNames : isVersion3 && !hasNewNames;
+        if (isHarmful && !HasOwnNewNames(settings))
+        {
+            yield return new NodeFinding(
+                Finding.NodeConfigHarmful,
+                FindingSeverity.Information,
+                "a NodeConfig of version 3 voids containerd's other settings at each boot",
+                settingsFile,
+                $"Run peili-agent remediate on the node, or delete {bootFile} and {unpackingFile}. If your user data has such a "
+                + "NodeConfig, replace it as docs/platforms.md#eks says. Then reboot or replace the node, if this finding stays.");
+        }
     }
+
+    /// <summary>Returns the text of one of Peili's files; empty if there is none.</summary>
+    public static string ReadNodeConfig(HostRoot host, string path) => File.Exists(host.At(path)) ? File.ReadAllText(host.At(path)) : "";
+
+    public static bool SetsVersion3(string nodeConfig) => nodeConfig.Contains("version = 3", StringComparison.Ordinal);
+
+    /// <summary>Under version 3, the template of version 2 would be void.</summary>
+    private static bool NeedsNewNames(TomlTable settings) => HasOwnNewNames(settings)
+        || (!HasOldSettings(settings) && (PluginOf(settings, ImagesPlugin) is not null || IsVersion3(settings)));
+
+    /// <summary>The merged settings include Peili's own file, which may have the wrong names.</summary>
+    private static bool HasOwnNewNames(TomlTable settings) => PluginOf(settings, RuntimePlugin) is not null
+        || (PluginOf(settings, ImagesPlugin) is { } images && !HasOnlyPeilisSettings(images));
+
+    private static bool IsVersion3(TomlTable settings) => settings.Find("version")?.ToString() == "3";
+
+    private static TomlTable? PluginOf(TomlTable settings, string name) => settings.Find("plugins", name) as TomlTable;
 
     private static bool HasOnlyPeilisSettings(TomlTable images) =>
         images.Keys.All(key => key is "discard_unpacked_layers" or "registry")
         && (images.Find("registry") is not TomlTable registry || registry.Keys.All(key => key == "config_path"));
 
     /// <summary>The settings of the CRI server itself keep the old name in version 3.</summary>
-    private static bool HasOldSettings(TomlTable plugins) => plugins.Find(OldPlugin) is TomlTable old
+    private static bool HasOldSettings(TomlTable settings) => PluginOf(settings, OldPlugin) is { } old
         && old.Keys.Any(key => key != "disable_tcp_service" && !key.Contains("stream", StringComparison.Ordinal));
 
     /// <summary>Returns no settings if the file cannot tell them, which leads to the safe choice. Older AMIs lack the file.</summary>
