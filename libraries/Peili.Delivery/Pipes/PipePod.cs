@@ -125,9 +125,11 @@ internal sealed class PipePod : IAsyncDisposable
             if (waited >= nextEventCheck)
             {
                 nextEventCheck = waited + s_usualStart;
-                if (await _client.GetAsync(CoreKinds.Node, _target.Node.Key, cancellationToken) is null or { IsUnreachable: true })
+                var node = await _client.GetAsync(CoreKinds.Node, _target.Node.Key, cancellationToken)
+                    ?? throw new DeliveryException($"the node {_target.Node.Name} was deleted");
+                if (node.IsUnreachable)
                 {
-                    throw DoesNotStart("the node is unreachable, or was deleted");
+                    throw DoesNotStart("the node is unreachable");
                 }
 
                 ThrowIfStuck(pod, await ReadWarningAsync(cancellationToken), waited);
