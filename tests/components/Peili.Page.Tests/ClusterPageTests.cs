@@ -136,11 +136,12 @@ public sealed class ClusterPageTests(Browser browser)
         const string Share = "20 % of all pulled bytes";
         var view = ClusterScene.Cluster(2);
         long[] fromUpstream = [100, 700];
+        var start = new DateTimeOffset(2026, 6, 15, 12, 0, 0, TimeSpan.Zero);
         view = view with
         {
             Statuses = [.. view.Statuses.Zip(fromUpstream, (node, bytes) => node with
             {
-                Status = node.Status! with { Bytes = new ByteCounters { FromPeers = 100, FromUpstream = bytes } },
+                Status = node.Status! with { Bytes = new ByteCounters { Since = start, FromPeers = 100, FromUpstream = bytes } },
             })],
         };
         var savings = new SavingsHistory(() => view, TimeProvider.System);
@@ -151,6 +152,7 @@ public sealed class ClusterPageTests(Browser browser)
         await Assertions.Expect(visit["#facts div:has(dt:text('From other nodes')) dd"]).ToHaveTextAsync($"200 B{Share}");
         await Assertions.Expect(visit["#savings-body .facts dd"].First).ToHaveTextAsync($"200 B{Share}");
         await Assertions.Expect(visit["#savings-body .facts dd"].Last).ToContainTextAsync("800 B");
+        await Assertions.Expect(visit["#savings-body p:has-text('Counted since')"]).ToContainTextAsync("2026");
         visit.Faults.ShouldBeEmpty();
     }
 

@@ -12,20 +12,20 @@ export function showSavings(savings) {
 
 function draw(savings) {
   const { fromPeers, fromLocal, fromUpstream, buckets } = savings;
-  const since = savings.since ? new Date(savings.since).toLocaleString() : 'no agent has run';
+  const since = savings.since ? [h('p', { class: 'muted' }, `Counted since ${new Date(savings.since).toLocaleString()}.`)] : [];
   const facts = drawFacts([
     [key('from-peers', 'From other nodes'), bytes(fromPeers), shareOfPulled(fromPeers, savings)],
     [key('from-local', 'From the node’s own store'), bytes(fromLocal), shareOfPulled(fromLocal, savings)],
     ['From upstream', bytes(fromUpstream), shareOfPulled(fromUpstream, savings)],
-    ['Counted since', since, ''],
   ], 'four');
   const highest = Math.max(...buckets.map(sum), 1);
   const total = buckets.reduce((all, bucket) => all + sum(bucket), 0);
   const emptyText = sum(savings) > 0 ? 'The chart starts with the next saved bytes.' : 'No bytes saved yet.';
-  if (total === 0) return [facts, h('p', { class: 'empty map-empty' }, emptyText)];
+  if (total === 0) return [facts, ...since, h('p', { class: 'empty map-empty' }, emptyText)];
   const highestText = `highest: ${bytes(highest)} in five minutes`;
   return [
     facts,
+    ...since,
     h('figure', { class: 'chart' },
       chart(buckets, highest, `${bytes(total)} since ${clock(buckets[0].start)}, ${highestText}`),
       h('figcaption', {}, h('span', {}, `saved bytes since ${clock(buckets[0].start)}`), h('span', {}, highestText))),
