@@ -242,7 +242,9 @@ internal static class MirrorConditions
 
         if (degraded.Status == "True")
         {
-            return Make(Degraded, "True", degraded.Reason, $"{degraded.Message} {message}");
+            // Opened private images keep their documented reason while nodes need configuration.
+            var isHidden = degraded.Reason == MirrorReasons.NeedsConfiguration && seen.OtherPools.LostProtection.Count > 0;
+            return Make(Degraded, "True", isHidden ? MirrorReasons.IneffectiveSetting : degraded.Reason, $"{degraded.Message} {message}");
         }
 
         if (ineffective.Length > 0)

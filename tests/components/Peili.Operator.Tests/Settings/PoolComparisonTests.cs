@@ -96,7 +96,8 @@ public sealed class PoolComparisonTests
 
         var degraded = DegradedOf("{}", Refuse, node);
 
-        degraded.Reason.ShouldBe("NeedsConfiguration");
+        degraded.Reason.ShouldBe("IneffectiveSetting");
+        degraded.Message.ShouldMatch("containerd needs configuration.*spec.privateImages");
         RemedyHint.RestOf(degraded.Message).ShouldNotBeNull().ShouldContain("spec.privateImages");
     }
 
