@@ -106,6 +106,25 @@ public sealed class TextReport(bool color, int? width)
         }
     }
 
+    /// <summary>Writes a table and an empty line. If that would cut a cell, each row gets several lines instead.</summary>
+    /// <param name="rows">The headings, and the rows.</param>
+    /// <param name="hasValue">False for a cell that needs no line of its own.</param>
+    public void UncutTable(IReadOnlyList<Cell[]> rows, Func<Cell, bool> hasValue)
+    {
+        if (Fits(rows))
+        {
+            Table(rows);
+            Line();
+            return;
+        }
+
+        foreach (var row in rows.Skip(1))
+        {
+            Facts([.. rows[0].Zip(row, (heading, cell) => (heading.Text, Value: cell)).Where(fact => hasValue(fact.Value))]);
+            Line();
+        }
+    }
+
     /// <summary>Returns true if <see cref="Table"/> would cut no cell.</summary>
     public bool Fits(IReadOnlyList<Cell[]> rows) => ExcessOf(WidthsOf(rows)) <= 0;
 

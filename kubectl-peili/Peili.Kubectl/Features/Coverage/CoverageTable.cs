@@ -20,12 +20,12 @@ internal static class CoverageTable
         {
             var hasGrants = rows.Exists(row => row.Image.Grant is { } grant && (report.IsWide || grant != ImageGrant.Everybody));
             Cell[] headings = ["NAMESPACE", "WORKLOAD", "IMAGE", "PLATFORM", "COPIES", "ZONES", "VERDICT"];
-            WriteRows(
-                report,
-                [
-                    [.. headings, .. If(hasGrants, "GRANT"), .. If(report.IsWide, "NODES", "DIGEST")],
-                    .. rows.Select(row => Row(row.Workload, row.Image, hasGrants, report.IsWide)),
-                ]);
+            Cell[][] table =
+            [
+                [.. headings, .. If(hasGrants, "GRANT"), .. If(report.IsWide, "NODES", "DIGEST")],
+                .. rows.Select(row => Row(row.Workload, row.Image, hasGrants, report.IsWide)),
+            ];
+            report.UncutTable(table, cell => cell.Text != "-");
         }
 
         foreach (var remedy in rows.Select(row => row.Image).Where(image => image.Remedy is not null)
@@ -51,23 +51,6 @@ internal static class CoverageTable
         WriteList(report, new Cell("errors", Tint.Yellow), coverage.Unread);
         WriteList(report, "notes", coverage.Notes);
         report.Paragraph(Summarize(coverage));
-    }
-
-    /// <summary>Names are never cut. In a narrow terminal, each row gets several lines.</summary>
-    private static void WriteRows(TextReport report, Cell[][] table)
-    {
-        if (report.Fits(table))
-        {
-            report.Table(table);
-            report.Line();
-            return;
-        }
-
-        foreach (var row in table.Skip(1))
-        {
-            report.Facts([.. table[0].Zip(row, (heading, cell) => (heading.Text, Value: cell)).Where(fact => fact.Value.Text != "-")]);
-            report.Line();
-        }
     }
 
     private static IEnumerable<string> Limit(List<string> lines, bool isWide, string indent = "") => isWide || lines.Count <= MaxExplained

@@ -78,19 +78,7 @@ internal static class PullsTable
         Cell[][] all = [headings, .. rows];
         var used = Enumerable.Range(0, headings.Length).Where(column => rows.Exists(row => HasValue(row[column]))).ToArray();
         var table = report.Fits(all) ? all : Array.ConvertAll(all, row => Array.ConvertAll(used, column => row[column]));
-        if (report.Fits(table))
-        {
-            report.Table(table);
-            report.Line();
-            return table[0];
-        }
-
-        foreach (var row in rows)
-        {
-            report.Facts([.. headings.Zip(row, (heading, cell) => (heading.Text, Value: cell)).Where(fact => HasValue(fact.Value))]);
-            report.Line();
-        }
-
+        report.UncutTable(table, HasValue);
         return table[0];
     }
 
