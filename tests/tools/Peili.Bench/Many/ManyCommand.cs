@@ -73,6 +73,7 @@ internal static class ManyCommand
         new($"{key}.at_once.cpu", "the agents' CPU time / containerd's", result.AtOnce.CpuRatio, "x"),
         new($"{key}.failed", "failed pulls in both rollouts", result.InTurn.Failed + result.AtOnce.Failed, "", Target.AtMost(0)),
         new($"{key}.outage.failed", "failed pulls in the outage", result.Outage.Failed, "", Target.AtMost(0)),
+        new($"{key}.outage.overloaded.failed", "the same, in an overload", result.OverloadedOutage.Failed, "", Target.AtMost(0)),
         new($"{key}.restart.ratio", "median pull / without agents", result.Restart.MedianSeconds / control.Restart.MedianSeconds, "x"),
         new($"{key}.restart.downloads", "downloads", result.Restart.Downloads, ""),
         new($"{key}.restart.failed", "failed pulls while the agents restart", result.Restart.Failed, "", Target.AtMost(0)),
@@ -85,13 +86,16 @@ internal static class ManyCommand
         Add("its resident memory", run => Format(run.Idle.Mebibytes, "0", "MiB"));
         Add("its traffic, sent and received", run => Format(run.Idle.BytesPerSecond / 1000, "0.0", "kB/s"));
         Add("a new image, five nodes a second", run => PageTable.Rollout(run.InTurn.MedianSeconds, run.InTurn.Downloads));
-        Add("a new image, all nodes at once", run => PageTable.Rollout(run.AtOnce.MedianSeconds, run.AtOnce.Downloads));
-        Add("an outage, and one node has the image", run => $"{run.Outage.Failed} of {run.Outage.Results.Count} pulls fail");
+        Add("an outage, and one node has the image", run => DescribeFailures(run.Outage));
         Add("a new image, while all agents restart", run =>
             $"{PageTable.Rollout(run.Restart.MedianSeconds, run.Restart.Downloads)}, {run.Restart.Failed} pulls fail");
+        Add("a new image, all nodes at once", run => PageTable.Rollout(run.AtOnce.MedianSeconds, run.AtOnce.Downloads));
+        Add("an outage right after that", run => DescribeFailures(run.OverloadedOutage));
         return table;
 
         void Add(string what, Func<Result, string> describe) => table.Add(what, describe(control), describe(result));
+
+        static string DescribeFailures(ManyMeasurement.Pulls pulls) => $"{pulls.Failed} of {pulls.Results.Count} pulls fail";
 
         static string Format(double value, string format, string unit) => $"{value.ToString(format, CultureInfo.InvariantCulture)} {unit}";
     }

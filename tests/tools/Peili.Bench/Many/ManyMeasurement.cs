@@ -20,9 +20,12 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
     {
         var idle = await MeasureIdleAsync(idleTime);
         var inTurn = await PullAsync("a new image, five nodes a second", cluster.Nodes, await cluster.PublishAsync(), s_pullInterval);
-        var atOnce = await PullAsync("a new image, all nodes at once", cluster.Nodes, await cluster.PublishAsync(), TimeSpan.Zero);
         var outage = await MeasureOutageAsync();
-        return new Result(idle, inTurn, atOnce, outage, await MeasureRestartAsync());
+        var restart = await MeasureRestartAsync();
+
+        // This rollout overloads the machine, and would spoil the rows after it.
+        var atOnce = await PullAsync("a new image, all nodes at once", cluster.Nodes, await cluster.PublishAsync(), TimeSpan.Zero);
+        return new Result(idle, inTurn, outage, restart, atOnce, await MeasureOutageAsync());
     }
 
     private async Task<IdleCost> MeasureIdleAsync(TimeSpan duration)
@@ -101,7 +104,7 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
 
     private long ReadLinkBytes() => cluster.Nodes.Select(node => node.Machine.ReadLinkCounters()).Sum(link => link.Sent + link.Received);
 
-    public sealed record Result(IdleCost Idle, Pulls InTurn, Pulls AtOnce, Pulls Outage, Pulls Restart);
+    public sealed record Result(IdleCost Idle, Pulls InTurn, Pulls Outage, Pulls Restart, Pulls AtOnce, Pulls OverloadedOutage);
 
     /// <summary>The mean of all nodes, for containerd and agent together.</summary>
     /// <param name="CpuPercent">Of one core.</param>
