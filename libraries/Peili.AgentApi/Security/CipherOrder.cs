@@ -5,6 +5,7 @@ namespace Peili.AgentApi.Security;
 /// <summary>
 /// OpenSSL prefers AES on every processor. Without instructions for it, as on a Raspberry Pi 4, ChaCha20 takes less than half the time.
 /// </summary>
+/// <remarks>A peer with AES instructions still sends with AES, which costs such a node about twice the CPU time of ChaCha20.</remarks>
 public static class CipherOrder
 {
     private static readonly Lazy<CipherSuitesPolicy?> s_ofThisMachine = new(() => For("/proc/cpuinfo"));

@@ -7,6 +7,9 @@ using Peili.Kubectl.Common;
 namespace Peili.Kubectl.Features.Bootstrap;
 
 /// <summary>Joins the shell files of this folder to the script for a flavor. They read their settings from variables.</summary>
+/// <remarks>
+/// containerd before 2.0.7 ignores the script's <c>dial_timeout</c>. If the address drops packets, each request then waits 30 s.
+/// </remarks>
 internal static class BootstrapScript
 {
     /// <summary>Renders the script. It has no digest of the agent, so that it stays valid across upgrades.</summary>

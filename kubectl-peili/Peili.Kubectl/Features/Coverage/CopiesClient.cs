@@ -7,6 +7,7 @@ using Peili.Terminal;
 namespace Peili.Kubectl.Features.Coverage;
 
 /// <summary>Has one agent of a DaemonSet rehearse the pulls of images.</summary>
+/// <remarks>That agent also names the sandbox image, so a node of the same DaemonSet with another one goes unchecked.</remarks>
 internal sealed class CopiesClient(
     Installation installation,
     IReadOnlyList<Agent> agents,

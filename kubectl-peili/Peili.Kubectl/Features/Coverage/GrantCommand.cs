@@ -7,6 +7,7 @@ using Peili.Kubectl.Common.Workloads;
 namespace Peili.Kubectl.Features.Coverage;
 
 /// <summary>Writes the command that pulls an image with the pull secrets of a workload, which gives them a grant.</summary>
+/// <remarks>The pod has no <c>securityContext</c>, so a namespace with the Pod Security level <c>restricted</c> rejects it.</remarks>
 internal static class GrantCommand
 {
     private const int NameDigits = 8;

@@ -5,6 +5,7 @@ using Peili.Terminal;
 namespace Peili.Kubectl.Features.Coverage;
 
 /// <summary>The node-critical DaemonSets that would run on a new node like those of a group. They pull through its agent.</summary>
+/// <remarks>Nothing in the cluster shows what a machine image contains, so a new node is assumed to pull all their images.</remarks>
 internal sealed class NewNodeDaemonSets
 {
     /// <summary>No real node can have this name, so no rule names it.</summary>

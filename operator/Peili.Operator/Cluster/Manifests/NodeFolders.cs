@@ -28,6 +28,9 @@ internal static class NodeFolders
     public static IEnumerable<string> Of(Flavor flavor, Flavor unknown, bool hasPki, MirrorMode mode)
     {
         yield return "/etc/ssl/certs";
+
+        // A pool's nodes of one flavor share a DaemonSet. All its agents restart when the first node with /etc/pki joins or the last
+        // one leaves. On its other nodes, containerd creates these folders empty, even in Inspect mode.
         if (hasPki)
         {
             yield return "/etc/pki/tls/certs";

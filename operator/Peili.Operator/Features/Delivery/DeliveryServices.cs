@@ -16,6 +16,7 @@ internal static class DeliveryServices
         services.AddSingleton<IEvictionGate, DeliveryGate>();
 
         // Each copy passes through the API server twice, so few run at once.
+        // A node whose kubelet hangs occupies a worker until the node is marked unreachable, or for two minutes.
         services.AddController<DeliveryController, DeliveryWatches>("delivery", workers: 8);
         services.AddAlias<IAgentImageSource, DeliveryController>();
     }

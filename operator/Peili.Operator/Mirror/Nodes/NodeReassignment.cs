@@ -31,6 +31,7 @@ internal sealed partial class NodeReassignment(
     ILogger<NodeReassignment> logger)
 {
     /// <summary>How long an agent that is to release its node may be silent.</summary>
+    /// <remarks>The release of a node that the operator cannot reach, as behind NAT, always takes this long.</remarks>
     private static readonly TimeSpan s_releasePatience = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(2);

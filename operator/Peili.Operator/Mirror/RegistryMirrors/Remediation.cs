@@ -16,6 +16,7 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// its log, until somebody deletes it or its node is compatible; one that succeeded stays until its node is compatible; one that records
 /// a loss stays until somebody deletes it. A loss, a failed control plane or a third failure stops the series.
 /// </summary>
+/// <remarks>Each RegistryMirror has its own series. It neither waits for the workers of other pools nor stops at their failures.</remarks>
 internal sealed class Remediation(
     ClusterCache cache,
     ClusterWriter writer,

@@ -38,7 +38,8 @@ internal sealed partial class BlobRelay(
     /// 4. <see cref="BufferedRelay"/> or <see cref="StreamingRelay"/> sends what <see cref="BlobFetch"/> reads. That replaces a source
     ///    which fails or is slow, and gives up when <see cref="FetchPolicy"/> expects upstream to be faster.
     /// 5. Without a source, <see cref="FallBack"/> makes this node an origin.
-    /// 6. containerd continues at its next host, with its own credentials. The agent never sees these bytes.
+    /// 6. containerd continues at its next host, with its own credentials. The agent never sees these bytes. If that host fails, so does
+    ///    the pull, also by a 429 for one piece of a layer. <see cref="PullRetries"/> keeps kubelet's retry with the holders.
     /// 7. While the ingest grows, <see cref="IngestFollower"/> renews the lease, and trackers name this node as a parent.
     /// </remarks>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)

@@ -34,6 +34,7 @@ internal sealed class OwnLinkCheck(FetchContext context)
     }
 
     /// <summary>Forgets the registry's rate if it was measured over a faster link than this node has now.</summary>
+    /// <remarks>The test needs a third node. In a cluster of two, the old rate stays, and can cause a needless download.</remarks>
     /// <param name="source">The node that seems too slow.</param>
     /// <param name="rate">The bytes a second that the pull gets.</param>
     public async ValueTask<bool> TryForgetUpstreamRateAsync(Peer source, double rate)

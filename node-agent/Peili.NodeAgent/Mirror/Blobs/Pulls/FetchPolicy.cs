@@ -25,6 +25,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     public const double MinOriginShare = 0.25;
 
     /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
+    /// <remarks>Over links of 40 Mbit/s or less, a holder can therefore seem slow. A restart loses the measured rates.</remarks>
     private const double DefaultUpstreamRate = 8e6;
 
     /// <summary>Below this rate a background fetch asks to leave its parent for a holder. A link of 100 Mbit/s gives more.</summary>

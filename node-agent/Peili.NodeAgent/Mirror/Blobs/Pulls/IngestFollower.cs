@@ -156,7 +156,7 @@ internal sealed partial class IngestFollower(
 
     /// <summary>
     /// Returns true if a download that has ended was refused, and not cancelled. containerd reports neither. But a cancelled pull was
-    /// receiving bytes, if only of other layers.
+    /// receiving bytes, if only of other layers. containerd writes a mebibyte at a time, so an earlier cancellation counts as a refusal.
     /// </summary>
     private bool HasFailed(BlobSession session) =>
         session is { Role.Download: { } download, Pull: { } pull }

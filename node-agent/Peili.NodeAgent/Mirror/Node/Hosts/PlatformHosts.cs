@@ -7,6 +7,10 @@ using Peili.NodeAgent.Common.Configuration;
 namespace Peili.NodeAgent.Mirror.Node.Hosts;
 
 /// <summary>The hosts files that a platform generates from its own settings, as Bottlerocket, Talos and GKE do.</summary>
+/// <remarks>
+/// If such a file names the agent, the event of a failed pull can lack the registry's error. That happens only while the node has
+/// neither an image from that registry nor settings that name it.
+/// </remarks>
 internal sealed class PlatformHosts(AgentOptions options)
 {
     private const int MaxUnmetSettings = 5;

@@ -17,6 +17,7 @@ namespace Peili.Operator.Features.LoadedImages.Drains;
 /// Keeps the agent of a node that leaves all pools, until a remaining node has its last copies of loaded images. It also waits while no
 /// node remains, because a selector may be mistyped, or its nodes may be about to join.
 /// </summary>
+/// <remarks>The node's NodeMirrorStatus is not updated during the wait.</remarks>
 internal sealed class LastCopyGate(
     ClusterCache cache, AgentReports reports, AgentPoller poller, PoolExits exits, EventRecorder events, TimeProvider time) : IReleaseGate
 {
@@ -72,6 +73,7 @@ internal sealed class LastCopyGate(
     public void Forget(string node) => _waitingSince.TryRemove(node, out _);
 
     /// <summary>Returns zero if the node serves no copy, or if no RegistryMirror is left that could have one made.</summary>
+    /// <remarks>The start of a wait is kept only in memory, so the timeout begins again when the operator restarts.</remarks>
     private TimeSpan FindTimeout(Node node)
     {
         var hasSuccessor = cache.Mirrors.Items.Values
