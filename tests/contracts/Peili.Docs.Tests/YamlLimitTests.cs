@@ -3,7 +3,7 @@ using Peili.LocalCluster.Processes;
 
 namespace Peili.Docs.Tests;
 
-/// <summary>Every YAML file that users supply has the limits that docs/limits.md names.</summary>
+/// <summary>Every YAML file that users supply has the limits that docs/standalone.md names.</summary>
 public sealed class YamlLimitTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("peili-yaml-").FullName;
