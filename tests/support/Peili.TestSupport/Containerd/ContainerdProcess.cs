@@ -142,6 +142,9 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
               address = "{containerd._directory}/t.sock"
             [plugins."io.containerd.grpc.v1.cri".registry]
               config_path = "{containerd.HostsDirectory}"
+            # All instances would share /var/run/nri/nri.sock, and one that cannot bind it exits.
+            [plugins."io.containerd.nri.v1.nri"]
+              disable = true
             """);
         await containerd.RunAsync();
         return containerd;
@@ -222,7 +225,14 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
         string[] arguments = ["-c", Guard, "guard", _directory, _cgroup ?? "", .. inCgroup, .. _isAlone ? s_alone : [], .. daemon];
         _guard = Command.Start("/bin/sh", arguments, new() { InheritsError = true });
         ProcessId = int.Parse((await _guard.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
-        await Eventually.NoLongerThrowsAsync<ShouldAssertException>(() => CtrAsync("version"));
+        try
+        {
+            await Eventually.NoLongerThrowsAsync<ShouldAssertException>(() => CtrAsync("version"));
+        }
+        catch (ShouldAssertException exception)
+        {
+            throw new ShouldAssertException($"containerd did not start:\n{await File.ReadAllTextAsync(LogFile)}", exception);
+        }
     }
 
     public async ValueTask DisposeAsync()
